@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict
 from pathlib import Path
 
-from . import invites, report, sandbox, trials
+from . import cables, invites, report, sandbox, trials
 from .lab import Lab
 from .network import RESOLVERS, SEED_NETWORKS, Internet
 from .nodes import Programs
@@ -27,6 +27,7 @@ COMMANDS = """commands:
   idle     count the bytes at rest, and see whether the direct link survives
   soak     ping while the routers change their addresses
   shell    start a row's nodes, and run bash beside them
+  cables   fail unless pings between two sites meet the delay and the loss that are stated
   probe    fail if this machine cannot run the lab
 """
 # A search among random ports misses once in 50, by design, and the kernel's ports have no seed. All of so many miss
@@ -45,14 +46,14 @@ def parse() -> argparse.Namespace:
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     add = parser.add_argument
-    add("command", choices=["measure", "check", "idle", "soak", "shell", "probe"])
+    add("command", choices=["measure", "check", "idle", "soak", "shell", "cables", "probe"])
     add("rows", nargs="*", help="default: nearly all for measure and check, else carrier")
     add("--bin", type=Path, default=sandbox.ROOT / "target/debug", help="the programs' folder (target/debug)")
     add("--iroh", action="store_true", help="measure iroh-node in place of tom")
     add("--runs", type=int, default=1, help="runs of each row (1)")
     add("--jobs", type=int, default=32, help="most runs at a time (32)")
-    add("--delay", type=float, help="ms between any two sites, one way (0; 50 in the rows meet*)")
-    add("--loss", type=float, help="percent of packets lost between any two sites (0; 2 in the rows meet*)")
+    add("--delay", type=float, help="ms between any two sites, one way (0; 50 with libtorrent, and for cables)")
+    add("--loss", type=float, help="percent lost between any two sites (0; 2 with libtorrent, and for cables)")
     add("--seeds", type=int, choices=range(1, len(SEED_NETWORKS) + 1), metavar="N", default=1, help="public nodes (1)")
     add("--invited", action="store_true", help="the sender first joins by the recipient's invite")
     add("--settle", type=float, default=1, help="seconds between joining and the first message, or invite and join (1)")
@@ -80,7 +81,7 @@ def parse() -> argparse.Namespace:
     if args.command == "check" and any("check" not in ROWS[name].default_for for name in args.rows):
         parser.error("meet-accepting and meet-absent are for measure")
     program = args.bin / ("iroh-node" if args.iroh else "tom")
-    if args.command != "probe" and not program.exists():
+    if args.command not in ("cables", "probe") and not program.exists():
         parser.error(f"{program} does not exist; build it, or give --bin")
     return args
 
@@ -96,10 +97,28 @@ def probe() -> None:
         sys.exit(UNSUPPORTED)
 
 
+def make_internet(args: argparse.Namespace, lossy_by_default: bool) -> Internet:
+    delay, loss = (50, 2) if lossy_by_default else (0, 0)
+    return Internet(delay if args.delay is None else args.delay, loss if args.loss is None else args.loss)
+
+
+def is_timed() -> bool:
+    """Whether the machine does nothing else, so that times may decide."""
+    return bool(os.environ.get("TOM_TIMED"))
+
+
+def check_cables(args: argparse.Namespace) -> None:
+    try:
+        sandbox.prepare(RESOLVERS)
+        sys.exit(not cables.are_as_stated(make_internet(args, lossy_by_default=True), is_timed()))
+    except sandbox.Failure as error:
+        sys.exit(str(error))
+
+
 def wait_for_link(args: argparse.Namespace) -> float:
     """`check` holds a direct link to --wait only if TOM_TIMED says that the machine does nothing else."""
     wait: float = args.wait
-    if args.command == "check" and not os.environ.get("TOM_TIMED"):
+    if args.command == "check" and not is_timed():
         return max(wait, sandbox.PATIENCE)
     return wait
 
@@ -110,8 +129,7 @@ def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
         sandbox.prepare(RESOLVERS)
         # By default a node tries no TCP towards the ranges for documentation, which stand for the internet here.
         os.environ["TOM_TCP_FALLBACK"] = "any"
-        delay, loss = (50, 2) if row.story else (0, 0)
-        internet = Internet(delay if args.delay is None else args.delay, loss if args.loss is None else args.loss)
+        internet = make_internet(args, lossy_by_default=row.story is not None)
         logs = args.logs / f"{name}-{number}" if args.logs else sandbox.FILES
         logs.mkdir(parents=True, exist_ok=True)
         programs = Programs(args.bin.resolve(), logs, args.log_level, args.home_flags, args.seed_flags)
@@ -195,9 +213,11 @@ def main() -> None:
     args = parse()
     if args.inside and args.command == "probe":
         probe()
+    elif args.inside and args.command == "cables":
+        check_cables(args)
     elif args.inside:
         print(json.dumps(asdict(run_inside(args, *args.inside))))
-    elif args.command in ("shell", "probe"):
+    elif args.command in ("shell", "cables", "probe"):
         sys.exit(subprocess.call(sandbox.isolated(args.rows[0], "1", *sys.argv[1:])))
     else:
         # Die at once on Ctrl-C. The sandboxes die with this process.

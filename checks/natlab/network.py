@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 from pathlib import Path
 
-from .sandbox import FILES, has_interface, run, wait_until
+from .sandbox import FILES, Failure, has_interface, run, wait_until
 
 RESOLVERS = ("2001:db8:53::1", "10.53.0.1")
 # Not the well-known prefix, so a node has to discover it.
@@ -250,14 +250,22 @@ class Internet(Host):
         router.ip(f"addr add {lan}1/64 dev lan", "route add ::/0 dev wan")
         host.ip(f"addr add {lan}2/64 dev wan", f"route add ::/0 via {lan}1")
 
+    def lay_cable(self, near: str, far: str) -> None:
+        """Makes two tap devices with half of the delay and loss between them, since a path crosses two cables."""
+        # wirefilter must open the taps itself: in its pipes, it damages packets when both directions are busy.
+        # Its option splits at the first colon, so each tap's URL is in a file, where libvdeplug looks it up.
+        plugs = {name: FILES / f"{name}.plug" for name in (near, far)}
+        for name, plug in plugs.items():
+            plug.write_text(f"tap://{name}\n")
+        self.start(f"wirefilter -v {plugs[near]}:{plugs[far]} -d {self.delay / 2} -l {self.loss / 2}")
+        if not wait_until(lambda: has_interface(near) and has_interface(far)):
+            raise Failure(f"wirefilter has not made the devices {near} and {far}")
+
     def connect(self, host: Host, network: str, base: int) -> None:
         near, far, gateway = host.name, f"{host.name}-wan", f"{network}.{base + 1}"
         host.address = f"{network}.{base + 2}"
         if self.delay or self.loss:
-            # A path crosses two of these cables.
-            cable = f"wirefilter -d {self.delay / 2} -l {self.loss / 2}"
-            self.start(f"dpipe vde_plug tap://{near} = {cable} = vde_plug tap://{far}")
-            wait_until(lambda: has_interface(near) and has_interface(far))
+            self.lay_cable(near, far)
         else:
             self.ip(f"link add {near} type veth peer name {far}")
         # A point-to-point line: a lost ARP request would stall it for a second.
