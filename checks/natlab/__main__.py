@@ -12,18 +12,18 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict
 from pathlib import Path
 
-from . import cables, invites, report, sandbox, trials
+from . import cables, invites, model_goals, report, sandbox, trials
 from .lab import Lab
 from .network import RESOLVERS, SEED_NETWORKS, Internet
 from .nodes import Programs
-from .rendezvous import LINKED_BY_CHANCE, Meeting
-from .rows import ROWS
+from .rendezvous import LINKED_BY_CHANCE, Meeting, Plan
+from .rows import ROWS, Story
 from .runs import run_once
 from .trials import Result
 
 COMMANDS = """commands:
   measure  time each row
-  check    fail unless each row has its outcome, however slowly; --wait counts only if TOM_TIMED is set
+  check    fail unless each row has its outcome, however slowly; times count only if TOM_TIMED is set
   idle     count the bytes at rest, and see whether the direct link survives
   soak     ping while the routers change their addresses
   shell    start a row's nodes, and run bash beside them
@@ -49,6 +49,7 @@ def parse() -> argparse.Namespace:
     add("command", choices=["measure", "check", "idle", "soak", "shell", "cables", "probe"])
     add("rows", nargs="*", help="default: nearly all for measure and check, else carrier")
     add("--bin", type=Path, default=sandbox.ROOT / "target/debug", help="the programs' folder (target/debug)")
+    add("--old-bin", type=Path, help="meet-old: the folder of an earlier release's tom")
     add("--iroh", action="store_true", help="measure iroh-node in place of tom")
     add("--runs", type=int, default=1, help="runs of each row (1)")
     add("--jobs", type=int, default=32, help="most runs at a time (32)")
@@ -61,6 +62,8 @@ def parse() -> argparse.Namespace:
     add("--pause", type=float, default=1, help="seconds of silence before each change of network (1)")
     add("--rest", type=float, default=600, help="idle, meet-absent: seconds at rest (600)")
     add("--absent", type=float, default=3600, help="meet-absent: seconds before the rest begins (3600)")
+    add("--moves", type=int, help="meet-model-moves: how many (10; 3 for check)")
+    add("--move-every", type=float, help="meet-model-moves: seconds between them (60; 20 for check)")
     add("--pings", type=int, default=2752, help="soak: how many (2752)")
     add("--ping-every", type=float, default=trials.PING_INTERVAL, help="soak: seconds between pings (1.18)")
     add("--change-every", type=float, default=300, help="soak: seconds between changes of network (300)")
@@ -78,8 +81,11 @@ def parse() -> argparse.Namespace:
         parser.error(f"cannot run {', '.join(unknown)}; choose from {', '.join(possible)}")
     if args.command in ("idle", "shell") and any(ROWS[name].invite for name in args.rows):
         parser.error("the rows with an invite are for measure and check")
-    if args.command == "check" and any("check" not in ROWS[name].default_for for name in args.rows):
-        parser.error("meet-accepting and meet-absent are for measure")
+    if args.command == "check" and (unfit := [name for name in args.rows if not ROWS[name].has_outcome]):
+        parser.error(f"only measure runs {', '.join(unfit)}")
+    needs_old = any(ROWS[name].story is Story.OLD_PROGRAM for name in args.rows)
+    if needs_old and not (args.old_bin and (args.old_bin / "tom").exists()):
+        parser.error("meet-old needs --old-bin, a folder with the tom of an earlier release")
     program = args.bin / ("iroh-node" if args.iroh else "tom")
     if args.command not in ("cables", "probe") and not program.exists():
         parser.error(f"{program} does not exist; build it, or give --bin")
@@ -123,20 +129,33 @@ def wait_for_link(args: argparse.Namespace) -> float:
     return wait
 
 
+def make_plan(args: argparse.Namespace, number: int) -> Plan:
+    moves, move_every = (3, 20) if args.command == "check" else (10, 60)
+    return Plan(
+        seed=number,
+        settle=args.settle,
+        absent=args.absent,
+        rest=args.rest,
+        moves=moves if args.moves is None else args.moves,
+        move_every=move_every if args.move_every is None else args.move_every,
+        old_programs=args.old_bin and args.old_bin.resolve(),
+    )
+
+
 def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
     result, row = Result(), ROWS[name]
     try:
         sandbox.prepare(RESOLVERS)
         # By default a node tries no TCP towards the ranges for documentation, which stand for the internet here.
         os.environ["TOM_TCP_FALLBACK"] = "any"
-        internet = make_internet(args, lossy_by_default=row.story is not None)
+        internet = make_internet(args, lossy_by_default=row.story is not None and not row.model)
         logs = args.logs / f"{name}-{number}" if args.logs else sandbox.FILES
         logs.mkdir(parents=True, exist_ok=True)
         programs = Programs(args.bin.resolve(), logs, args.log_level, args.home_flags, args.seed_flags)
         if row.story:
-            meeting = Meeting(row, internet, programs, args.settle, result)
+            meeting = Meeting(row, internet, programs, make_plan(args, int(number)), result)
             try:
-                meeting.play(args.absent, args.rest)
+                meeting.play()
             finally:
                 (logs / "result.json").write_text(json.dumps(asdict(result)))
                 meeting.inspect()
@@ -174,6 +193,9 @@ def fault(name: str, result: Result) -> str:
         return "a message was not proven"
     if (ROWS[name].goal and result.direct is None) or None in result.direct_again:
         return NO_DIRECT_LINK
+    if ROWS[name].model and is_timed():
+        text, holds = model_goals.judge_slowest(ROWS[name], [result])
+        return "" if holds else text
     return ", ".join(result.notes)
 
 
@@ -184,6 +206,8 @@ def check(name: str) -> bool:
         result = run_once(name, number, sys.argv[1:])
         if result.direct is not None:
             print(f"{name}: direct {result.direct:.1f} s after the first proof")
+        if details := report.details(result):
+            print(f"{name}: {details}")
         problem = fault(name, result)
         print(f"{name}: try {number} of {tries}: {problem}" if problem else f"{name}: ok", flush=True)
         if problem not in (NO_DIRECT_LINK, LINKED_BY_CHANCE):

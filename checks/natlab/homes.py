@@ -4,26 +4,37 @@ import json
 import subprocess
 from typing import Any
 
-from . import dht
-from .network import Host, Internet, Nat
+from .dht import Dht
+from .network import Host, Internet, Nat, Router
 from .nodes import Programs, Tom
 from .sandbox import PATIENCE, Failure
+
+
+def new_network(name: str, nats: tuple[Nat, ...], internet: Internet) -> list[Router]:
+    """Routers in a /24 of their own, which an invite takes for public."""
+    return internet.home(name, nats, f"12.0.{internet.homes}")
 
 
 class Home:
     node: Tom
 
-    def __init__(self, name: str, nats: tuple[Nat, ...], internet: Internet, programs: Programs) -> None:
-        self.programs, self.host = programs, Host(name)
-        routers = internet.home(name, nats, f"12.0.{internet.homes}")
+    def __init__(self, name: str, nats: tuple[Nat, ...], internet: Internet, dht: Dht, programs: Programs) -> None:
+        self.programs, self.dht, self.host = programs, dht, Host(name)
+        routers = new_network(name, nats, internet)
         routers[-1].attach(self.host)
         self.router = routers[0]
         if self.router.nat.dual_stack:
             internet.add_ipv6(self.router, self.host)
-        self.host.count("dht", input=f"ip saddr {dht.NETWORK}", output=f"ip daddr {dht.NETWORK}")
+        self.host.count("dht", input=f"ip saddr {dht.network}", output=f"ip daddr {dht.network}")
+
+    def move(self, routers: list[Router]) -> None:
+        """The machine leaves its network for the one behind these routers, as a laptop does."""
+        self.host.ip("link del wan")
+        routers[-1].attach(self.host)
+        self.router = routers[0]
 
     def start(self, invite: str = "", meet: bool = True) -> None:
-        flags = f"--dht-router {dht.ROUTER} {self.programs.home_flags}"
+        flags = f"{self.dht.flags} {self.programs.home_flags}"
         if meet:
             flags += " --meet"
         if invite:

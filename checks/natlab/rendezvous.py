@@ -2,10 +2,13 @@
 
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, replace
+from pathlib import Path
 
 from . import dht
-from .homes import Home
-from .network import Internet
+from .homes import Home, new_network
+from .network import Internet, Nat
 from .nodes import Programs
 from .rows import Row, Story
 from .sandbox import Failure, wait_until
@@ -15,9 +18,31 @@ from .trials import Result
 LIMIT = 180
 # How long a node without --meet is watched.
 WATCH = 30
-FRIENDS = 10
+ABSENT_FRIENDS = 10
+# So many friends use one invite together, so many seconds apart.
+CROWD, CROWD_GAP = 5, 2
+# So many friends have just left, and node a is watched for so many seconds.
+LEAVERS, AFTERMATH = 4, 300
 REPORT_EVERY = 300
 LINKED_BY_CHANCE = "the port search has linked two random NATs"
+
+
+@dataclass(frozen=True)
+class Plan:
+    """What the command line says about a story. Times are in seconds."""
+
+    # Of the model.
+    seed: int
+    settle: float
+    absent: float
+    rest: float
+    moves: int
+    move_every: float
+    old_programs: Path | None
+
+
+def sleep_until(moment: float) -> None:
+    time.sleep(max(0, moment - time.monotonic()))
 
 
 def deliver(sender: Home, recipient: Home) -> None:
@@ -27,20 +52,26 @@ def deliver(sender: Home, recipient: Home) -> None:
 
 
 class Meeting:
-    def __init__(self, row: Row, internet: Internet, programs: Programs, settle: float, result: Result) -> None:
-        self.row, self.internet, self.programs, self.result = row, internet, programs, result
-        self.dht = dht.Dht(internet, programs.logs)
+    def __init__(self, row: Row, internet: Internet, programs: Programs, plan: Plan, result: Result) -> None:
+        self.row, self.internet, self.programs, self.plan, self.result = row, internet, programs, plan, result
+        logs = programs.logs
+        self.dht = dht.of_model(internet, logs, plan.seed) if row.model else dht.of_libtorrent(internet, logs)
         if row.story is Story.NO_DHT:
             self.dht.silence(dht.NODES)
-        self.a, self.b = Home("a", row.a, internet, programs), Home("b", row.b, internet, programs)
+        self.a, self.b = self.home("a", row.a), self.home("b", row.b, old=row.story is Story.OLD_PROGRAM)
         self.a.start()
         self.invite = self.a.invite()
-        time.sleep(settle)
+        time.sleep(plan.settle)
         self.started = time.monotonic()
         self.b.start(self.invite, meet=row.story is not Story.NOT_CHOSEN)
         self.running = [self.a, self.b]
 
-    def play(self, absent: float, rest: float) -> None:
+    def home(self, name: str, nats: tuple[Nat, ...], old: bool = False) -> Home:
+        folder = self.plan.old_programs if old else self.programs.folder
+        assert folder
+        return Home(name, nats, self.internet, self.dht, replace(self.programs, folder=folder))
+
+    def play(self) -> None:
         match self.row.story:
             case Story.MEET:
                 self.meet()
@@ -60,16 +91,35 @@ class Meeting:
                 self.expect_silence()
             case Story.ABSENT:
                 self.meet()
-                self.make_friends_who_leave()
-                self.count_bytes(absent, rest)
+                self.make_friends_who_leave(ABSENT_FRIENDS)
+                self.count_bytes(self.plan.absent, self.plan.rest)
+            case Story.JUST_LEFT:
+                self.meet()
+                self.make_friends_who_leave(LEAVERS)
+                self.count_aftermath()
+            case Story.MOVES:
+                self.meet()
+                self.move_around()
+            case Story.FIVE_FRIENDS:
+                self.join_together()
+            case Story.OLD_PROGRAM:
+                self.meet()
+                deliver(self.a, self.b)
+                self.swap_roles()
 
     def inspect(self) -> None:
+        if not self.dht.process.is_running:
+            raise Failure("the DHT has ended; see dht.log")
         for home in self.running:
             home.node.inspect()
 
     def leave(self, home: Home) -> None:
         self.running.remove(home)
         home.stop()
+
+    def start(self, home: Home, invite: str = "") -> None:
+        home.start(invite)
+        self.running.append(home)
 
     def meet(self) -> None:
         deliver(self.b, self.a)
@@ -87,6 +137,56 @@ class Meeting:
             raise Failure(f"not linked again in {2 * LIMIT} s: a has {a.standing(b)}, b has {b.standing(a)}")
         self.result.outcome = time.monotonic() - changed
         deliver(b, a)
+
+    def move_around(self) -> None:
+        """Nobody writes until the link is back. A move that takes too long delays the next."""
+        moved = time.monotonic()
+        for number in range(1, self.plan.moves + 1):
+            routers = new_network(f"m{number}", self.row.b, self.internet)
+            sleep_until(moved + self.plan.move_every)
+            moved = time.monotonic()
+            self.b.move(routers)
+            is_linked = wait_until(self.has_followed, 2 * LIMIT, pause=0.25)
+            self.result.each.append(time.monotonic() - moved if is_linked else None)
+            if not is_linked:
+                raise Failure(f"not linked in {2 * LIMIT} s after move {number}: b has {self.b.standing(self.a)}")
+            deliver(self.b, self.a)
+
+    def has_followed(self) -> bool:
+        """Whether a has a link to b's present router."""
+        return f"{self.b.router.address}:" in self.a.node.remote(self.b.node)
+
+    def join_together(self) -> None:
+        """Each friend's proof is timed from its own start."""
+
+        def first_proof(friend: Home, started: float) -> float | None:
+            return time.monotonic() - started if friend.node.send(self.a.node, LIMIT) else None
+
+        with ThreadPoolExecutor(CROWD) as pool:
+            proofs = [pool.submit(first_proof, self.b, self.started)]
+            for index in range(1, CROWD):
+                friend = self.home(f"b{index + 1}", self.row.b)
+                sleep_until(self.started + index * CROWD_GAP)
+                started = time.monotonic()
+                self.start(friend, self.invite)
+                proofs.append(pool.submit(first_proof, friend, started))
+        self.result.each = [it.result() for it in proofs]
+        if missing := self.result.each.count(None):
+            raise Failure(f"{missing} of {CROWD} friends have no proof in {LIMIT} s")
+        self.result.first = max(filter(None, self.result.each))
+
+    def swap_roles(self) -> None:
+        """The old program has joined. Now it invites, in a new pair of homes."""
+        self.result.each.append(self.result.first)
+        maker, joiner = self.home("c", self.row.a, old=True), self.home("d", self.row.b)
+        self.start(maker)
+        invite = maker.invite()
+        time.sleep(self.plan.settle)
+        started = time.monotonic()
+        self.start(joiner, invite)
+        deliver(joiner, maker)
+        self.result.each.append(time.monotonic() - started)
+        deliver(maker, joiner)
 
     def expect(self, code: str) -> None:
         """Waits until b's status and outbox both give this reason why a message to a waits."""
@@ -110,25 +210,31 @@ class Meeting:
         if not self.a.host.counted_bytes("dht"):
             raise Failure("the counter has missed a's packets too")
 
-    def make_friends_who_leave(self) -> None:
+    def make_friends_who_leave(self, count: int) -> None:
         friends = [self.b]
-        for number in range(2, FRIENDS + 1):
-            friend = Home(f"b{number}", self.row.b, self.internet, self.programs)
-            friend.start(self.invite)
+        for number in range(2, count + 1):
+            friend = self.home(f"b{number}", self.row.b)
+            self.start(friend, self.invite)
             friends.append(friend)
-            self.running.append(friend)
             deliver(friend, self.a)
         for friend in friends:
             deliver(self.a, friend)
         for friend in friends:
             self.leave(friend)
+        self.a.host.count("traffic", input="iifname wan", output="oifname wan")
+
+    def count_aftermath(self) -> None:
+        counted = self.a.host.counted_bytes
+        before = counted("dht")
+        time.sleep(AFTERMATH)
+        self.result.traffic, self.result.dht_traffic = counted("traffic"), counted("dht") - before
 
     def count_bytes(self, absent: float, rest: float) -> None:
-        self.a.host.count("traffic", input="iifname wan", output="oifname wan")
-        print(f"{FRIENDS} friends have left", file=sys.stderr)
+        print(f"{ABSENT_FRIENDS} friends have left", file=sys.stderr)
         self.watch(0, absent)
         rate = self.watch(absent, absent + rest) / rest
-        self.result.notes.append(f"{rate:.1f} B/s over {rest:g} s, after {FRIENDS} friends were absent for {absent:g} s")
+        absence = f"{ABSENT_FRIENDS} friends were absent for {absent:g} s"
+        self.result.notes.append(f"{rate:.1f} B/s over {rest:g} s, after {absence}")
 
     def watch(self, start: float, end: float) -> int:
         """Node a's bytes between these times since its friends left. Prints the rates on the way."""

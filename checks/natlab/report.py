@@ -4,6 +4,7 @@ import math
 from collections import Counter
 from collections.abc import Iterable, Iterator
 
+from . import model_goals
 from .rows import ROWS, Story
 from .trials import Result
 
@@ -39,10 +40,11 @@ def within(times: list[float | None], goal: float) -> str:
 
 def meeting_row(name: str, results: list[Result]) -> str:
     proofs, outcomes = [it.first for it in results], [it.outcome for it in results]
+    goal = model_goals.PROOF if ROWS[name].model else MEETING_GOAL
     cells = [
         name,
         spread(proofs),
-        within(proofs, MEETING_GOAL) if any(proofs) else "",
+        within(proofs, goal) if any(proofs) else "",
         spread(outcomes) if any(outcomes) else "",
         within(outcomes, RETURN_GOAL) if ROWS[name].story is Story.NEW_ADDRESSES else "",
         f"{sum(bool(it.error) for it in results)} of {len(results)}",
@@ -69,7 +71,20 @@ def table_row(name: str, results: list[Result]) -> str:
     return f"| {' | '.join(cells)} |"
 
 
+def details(result: Result) -> str:
+    """What a run of a story has measured beyond the table."""
+    if result.traffic is not None:
+        return f"{result.traffic:,} bytes, {result.dht_traffic:,} of them with the DHT"
+    return ", ".join("never" if it is None else f"{it:.1f} s" for it in result.each)
+
+
 def remarks(name: str, results: list[Result]) -> Iterator[str]:
+    for number, result in enumerate(results, 1):
+        if text := details(result):
+            yield f"{name}, run {number}: {text}"
+    if ROWS[name].model:
+        for text, holds in model_goals.judge(ROWS[name], results):
+            yield f"{name}, goal {'met' if holds else 'MISSED'}: {text}"
     complete = [it for it in results if not it.error and it.direct_again]
     for index, (home, change) in enumerate(ROWS[name].changes):
         again = [it.direct_again[index] for it in complete]

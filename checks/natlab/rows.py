@@ -38,6 +38,10 @@ class Story(Enum):
     AWAY = auto()
     NOT_CHOSEN = auto()
     ABSENT = auto()
+    MOVES = auto()
+    FIVE_FRIENDS = auto()
+    JUST_LEFT = auto()
+    OLD_PROGRAM = auto()
 
 
 @dataclass(frozen=True)
@@ -57,8 +61,12 @@ class Row:
     # The homes meet by a's invite, and know no seed.
     invite: bool = False
     story: Story | None = None
+    # The DHT is the model of real size, and not libtorrent's nodes.
+    model: bool = False
     # The commands that run this row when none is named.
     default_for: tuple[str, ...] = ("measure", "check")
+    # Whether it has an outcome that `check` can expect.
+    has_outcome: bool = True
 
     @property
     def has_random_ports(self) -> bool:
@@ -69,6 +77,10 @@ class Row:
 
 def meeting(story: Story, a: tuple[Nat, ...] = RESTRICTED, b: tuple[Nat, ...] = RESTRICTED) -> Row:
     return Row(a, b, goal=None, invite=True, story=story)
+
+
+def on_model(story: Story) -> Row:
+    return replace(meeting(story), model=True)
 
 
 ROWS = {
@@ -105,11 +117,16 @@ ROWS = {
     "meet-ipv6": meeting(Story.MEET, SYMMETRIC_AND_IPV6, SYMMETRIC_AND_IPV6),
     "meet-random-maker": meeting(Story.MEET, a=SYMMETRIC),
     "meet-random-joiner": meeting(Story.MEET, b=SYMMETRIC),
-    "meet-accepting": replace(meeting(Story.MEET, a=ACCEPTING), default_for=("measure",)),
+    "meet-accepting": replace(meeting(Story.MEET, a=ACCEPTING), default_for=("measure",), has_outcome=False),
     "meet-off": meeting(Story.NOT_CHOSEN),
     "meet-no-dht": meeting(Story.NO_DHT),
     "meet-away": meeting(Story.AWAY),
     "meet-random-both": meeting(Story.NEED_RELAY, SYMMETRIC, SYMMETRIC),
     "meet-restart": meeting(Story.NEW_ADDRESSES),
-    "meet-absent": replace(meeting(Story.ABSENT), default_for=()),
+    "meet-old": replace(meeting(Story.OLD_PROGRAM), default_for=()),
+    "meet-absent": replace(meeting(Story.ABSENT), default_for=(), has_outcome=False),
+    "meet-model": on_model(Story.MEET),
+    "meet-model-five": on_model(Story.FIVE_FRIENDS),
+    "meet-model-moves": on_model(Story.MOVES),
+    "meet-model-left": replace(on_model(Story.JUST_LEFT), default_for=("measure",), has_outcome=False),
 }

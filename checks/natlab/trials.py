@@ -34,6 +34,11 @@ class Result:
     direct_again: list[float | None] = field(default_factory=list)
     # In a row with a story: until the link is back, or the node says why there is none.
     outcome: float | None = None
+    # In a story that repeats something: the time of each move, each friend's first proof, or each role's.
+    each: list[float | None] = field(default_factory=list)
+    # Node a's IP bytes after its friends have left, and those of them that were for the DHT.
+    traffic: int | None = None
+    dht_traffic: int = 0
     notes: list[str] = field(default_factory=list)
 
 
