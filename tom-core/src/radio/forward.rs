@@ -126,7 +126,11 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     pub(super) fn send_envelope(&mut self, link: LinkId, envelope: &[u8]) -> Option<()> {
         let router = &mut self.router;
         let (routed, (head, _)) = (Routed::parse(envelope).ok()?, Head::parse(envelope).ok()?);
-        let until = router.until(&routed, MAX_LIFE).ok()?;
+        let Ok(until) = router.until(&routed, MAX_LIFE) else {
+            // Its clock may be what is wrong, and nothing else would ask for the time. Spec SLP-4.
+            self.stay.keep_in_touch(router);
+            return None;
+        };
         // Candidates name IP addresses, which are no use here.
         if head.kind == Kind::Data
             && head.flags.class() == Class::Control

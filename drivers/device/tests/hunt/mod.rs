@@ -42,6 +42,12 @@ fn a_gateway_that_a_sleeper_has_left_follows_its_proofs() {
     Story::tell(1438);
 }
 
+/// SLP-4.
+#[test]
+fn a_sensor_whose_memo_has_set_its_clock_back_asks_for_the_time() {
+    Story::tell(892);
+}
+
 /// SLP-9.
 #[test]
 fn copies_from_holders_do_not_keep_commands_out_of_a_mailbox() {
