@@ -50,6 +50,24 @@ impl RequestFilter for Counter {
     }
 }
 
+/// Spec RDV-17.
+#[test]
+fn no_two_lookups_share_an_id() {
+    let router = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
+    router
+        .set_read_timeout(Some(Duration::from_secs(120)))
+        .unwrap();
+    let (dir, place) = (Dir::new("public"), router.local_addr().unwrap().to_string());
+    let flags = ["--no-lan", "--public", "--dht-router", &place];
+    let _node = Node::start(&dir, &[&LOCAL[..], &flags].concat());
+    let ids = std::collections::BTreeSet::from_iter((0..3).map(|_| {
+        let mut query = [0; 32];
+        router.recv(&mut query).unwrap();
+        query.strip_prefix(b"d1:ad2:id20:").unwrap().to_vec()
+    }));
+    assert_eq!(ids.len(), 3);
+}
+
 /// libtorrent bans an address after 50 packets in 10 s.
 #[test]
 fn a_node_that_finds_nobody_asks_too_seldom_to_be_banned() {

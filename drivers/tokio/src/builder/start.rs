@@ -60,7 +60,7 @@ impl Builder {
         let (sends, take_sends) = mpsc::channel(WAITING);
         let (commands, take_commands) = mpsc::channel(WAITING);
         #[cfg(feature = "dht")]
-        let dht = crate::bootstrap::Dht::new(&self.sources, &identity, commands.downgrade())?;
+        let dht = crate::bootstrap::Dht::new(&self.sources, &identity, commands.downgrade());
         let engine = self.build_engine(identity, join, now)?;
         let mut pump = Pump::new(
             engine,

@@ -42,6 +42,8 @@ impl Pump {
         }
         if change == Change::New {
             self.media.network_changed();
+            #[cfg(feature = "dht")]
+            self.bootstrap.note_new_network();
         }
         let moved = self.engine.links().filter_map(|(id, link)| {
             let remote = self.media.remote(tom_quinn::LinkId(id.0))?;

@@ -4,16 +4,17 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use tokio::sync::oneshot;
 use tokio::time::Instant;
 use tom_core::identity::{Keys, SoftKeys};
 use tom_engine::{BoardAnswer, Slot};
 
 use super::client::{Client, lock};
-use super::krpc::{Name, Query};
+use super::krpc::{Item, Name, Query};
 use super::lookup::{Found, keep_newer};
 
 /// More than the engine reads on one day.
-const MAX_WATCHED: usize = 96;
+const MAX_WATCHED: usize = 128;
 /// Only the nearest holders are read, since the writer has probably found these too.
 const READ_HOLDERS: usize = 3;
 /// A lookup may have missed the nearest nodes, and those change. So it is repeated, each time four times as late.
@@ -21,23 +22,29 @@ const FIRST_TRUST: Duration = Duration::from_secs(15);
 const LONGEST_TRUST: Duration = Duration::from_secs(3_600);
 
 struct Watched {
-    slot: Slot,
     found: Found,
     since: Instant,
     trust: Duration,
 }
 
+/// A lookup goes on after it has reported an item, and the slot's next read waits for its end.
+type Watch = Arc<tokio::sync::Mutex<Option<Watched>>>;
+
 pub(super) struct Board {
     pub(super) client: Arc<Client>,
     /// The one that was read last comes first.
-    watched: Mutex<VecDeque<Watched>>,
+    watches: Mutex<VecDeque<(Slot, Watch)>>,
+}
+
+fn record_of(item: &Item) -> BoardAnswer {
+    BoardAnswer::Record(item.value.clone())
 }
 
 impl Board {
     pub(super) fn new(client: Arc<Client>) -> Self {
         Self {
             client,
-            watched: Mutex::default(),
+            watches: Mutex::default(),
         }
     }
 
@@ -50,42 +57,53 @@ impl Board {
         }
     }
 
-    pub(super) async fn read(&self, slot: Slot) -> BoardAnswer {
-        let Some(watched) = self.refresh(slot).await else {
-            return BoardAnswer::Silent;
-        };
-        let item = watched.found.item.clone();
-        let mut all = lock(&self.watched);
-        all.push_front(watched);
+    /// Answers at the first new item, or else at the end.
+    pub(super) async fn read(&self, slot: Slot, asker: oneshot::Sender<BoardAnswer>) {
+        let mut asker = Some(asker);
+        let mut answer = |answer| asker.take().map(|asker| asker.send(answer));
+        let watch = self.watch_of(slot);
+        let mut watched = watch.lock().await;
+        let on_item = |item: &Item| _ = answer(record_of(item));
+        *watched = self.refresh(slot, watched.take(), on_item).await;
+        answer(watched.as_ref().map_or(BoardAnswer::Silent, |watched| {
+            (watched.found.item.as_ref()).map_or(BoardAnswer::Empty, record_of)
+        }));
+    }
+
+    fn watch_of(&self, slot: Slot) -> Watch {
+        let mut all = lock(&self.watches);
+        let at = all.iter().position(|(other, _)| *other == slot);
+        let (_, watch) = at
+            .and_then(|at| all.remove(at))
+            .unwrap_or_else(|| (slot, Watch::default()));
+        all.push_front((slot, watch.clone()));
         all.truncate(MAX_WATCHED);
-        item.map_or(BoardAnswer::Empty, |item| BoardAnswer::Record(item.value))
+        watch
     }
 
-    fn take_watched(&self, slot: Slot) -> Option<Watched> {
-        let mut all = lock(&self.watched);
-        let at = all.iter().position(|watched| watched.slot == slot)?;
-        all.remove(at)
-    }
-
-    async fn refresh(&self, slot: Slot) -> Option<Watched> {
+    async fn refresh(
+        &self,
+        slot: Slot,
+        earlier: Option<Watched>,
+        on_item: impl FnMut(&Item),
+    ) -> Option<Watched> {
         let key = *SoftKeys::from_seed(slot.signing_seed()).public();
         let name = Name {
             key,
             salt: String::new(),
         };
-        let mut trust = FIRST_TRUST;
-        if let Some(mut watched) = self.take_watched(slot) {
+        let (mut trust, mut known) = (FIRST_TRUST, None);
+        if let Some(mut watched) = earlier {
             if watched.since.elapsed() < watched.trust
                 && self.ask_holder(&name, &mut watched.found).await
             {
                 return Some(watched);
             }
-            trust = LONGEST_TRUST.min(4 * watched.trust);
+            (trust, known) = (LONGEST_TRUST.min(4 * watched.trust), watched.found.item);
         }
-        let mut found = self.client.look_up(&name).await?;
+        let mut found = self.client.look_for_newer(&name, known, on_item).await?;
         found.holders.truncate(READ_HOLDERS);
         Some(Watched {
-            slot,
             found,
             since: Instant::now(),
             trust,
@@ -97,7 +115,7 @@ impl Board {
         for _ in 0..found.holders.len() {
             found.holders.rotate_left(1);
             let query = Query::get(name, found.item.as_ref());
-            if let Some(reply) = self.client.ask(found.holders[0].addr, query).await {
+            if let Some(reply) = self.client.ask(found.holders[0], query).await {
                 keep_newer(name, &mut found.item, reply.item);
                 return true;
             }

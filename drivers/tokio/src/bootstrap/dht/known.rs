@@ -1,4 +1,4 @@
-//! The ways into the DHT: nodes that have answered, those of the last run, and its routers.
+//! The ways into the DHT: nodes that have helped, those of the last run, and its routers.
 
 use std::collections::VecDeque;
 use std::net::{SocketAddr, SocketAddrV4};
@@ -12,14 +12,20 @@ use tom_host::{AddressKind, may_be_dialled};
 
 use super::client::lock;
 use super::krpc::Node;
+use super::search::has_valid_id;
 
+/// The first three answered in May 2026 (qBittorrent's pull request 24296).
 const DEFAULT_ROUTERS: [&str; 4] = [
-    "router.bittorrent.com:6881",
-    "dht.transmissionbt.com:6881",
     "dht.libtorrent.org:25401",
+    "dht.transmissionbt.com:6881",
+    "router.bt.ouinet.work:6881",
     "relay.pkarr.org:6881",
 ];
-const MAX_NODES: usize = 256;
+/// Those of release 0.6, whose file has nodes of the same DHT.
+const EARLIER_ROUTERS: &str = "router.bittorrent.com:6881 dht.transmissionbt.com:6881 dht.libtorrent.org:25401 \
+                               relay.pkarr.org:6881";
+const ADDRESSES_PER_ROUTER: usize = 8;
+const MAX_NODES: usize = 512;
 const MAX_REMEMBERED: usize = 32;
 /// So many of those are asked beside the routers, in turn.
 const ENTRIES: usize = 8;
@@ -47,12 +53,14 @@ fn is_public(addr: &SocketAddrV4) -> bool {
     AddressKind::of((*addr.ip()).into()).is_public()
 }
 
-async fn resolve(router: &str) -> Option<SocketAddrV4> {
+async fn resolve(router: &str) -> Vec<SocketAddrV4> {
     let found = timeout(RESOLVER_PATIENCE, tokio::net::lookup_host(router)).await;
-    found.ok()?.ok()?.find_map(|addr| match addr {
+    let addrs = found.into_iter().flatten().flatten();
+    let addrs = addrs.filter_map(|addr| match addr {
         SocketAddr::V4(addr) => Some(addr),
         SocketAddr::V6(_) => None,
-    })
+    });
+    addrs.take(ADDRESSES_PER_ROUTER).collect()
 }
 
 impl Known {
@@ -65,7 +73,10 @@ impl Known {
             .and_then(|file| std::fs::read_to_string(file).ok());
         let mut lines = text.as_deref().unwrap_or_default().lines();
         let mut state = State::default();
-        if lines.next() == Some(&routers.join(" ")) {
+        let is_same_dht = |line| {
+            line == routers.join(" ") || line == EARLIER_ROUTERS && routers == DEFAULT_ROUTERS
+        };
+        if lines.next().is_some_and(is_same_dht) {
             let addrs = lines.filter_map(|line| line.parse().ok());
             state.remembered = addrs.take(MAX_REMEMBERED).collect();
         }
@@ -98,9 +109,13 @@ impl Known {
         is_in_reach && may_be_dialled(addr, true)
     }
 
+    /// A node has helped. Those without a valid id may be crawlers, and are kept only for want of others.
     pub(super) fn note(&self, node: Node) {
         let mut state = lock(&self.state);
         state.is_silent = false;
+        if !has_valid_id(&node) && state.nodes.len() >= ENTRIES {
+            return;
+        }
         state.nodes.retain(|other| other.addr != node.addr);
         state.nodes.push_front(node);
         state.nodes.truncate(MAX_NODES);

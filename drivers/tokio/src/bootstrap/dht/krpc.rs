@@ -9,6 +9,7 @@ pub(super) type Transaction = [u8; 4];
 
 /// libtorrent's tokens have 4 bytes. A long one would only inflate the request that repeats it.
 const MAX_TOKEN: usize = 64;
+const OLD_SEQUENCE_NUMBER: i64 = 302;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Node {
@@ -134,11 +135,47 @@ impl Query {
     }
 }
 
+/// What replies and errors have in common.
 #[derive(Debug)]
-pub(super) struct Reply {
+pub(super) struct Head {
     pub(super) transaction: Transaction,
     /// Where its sender sees this node.
     pub(super) seen_at: Option<SocketAddrV4>,
+}
+
+impl Head {
+    pub(super) fn parse(packet: &[u8]) -> Option<Self> {
+        Some(Self {
+            transaction: string(packet, "t")?.try_into().ok()?,
+            seen_at: string(packet, "ip").and_then(address),
+        })
+    }
+}
+
+#[derive(Debug)]
+pub(super) enum Answer {
+    Reply(Reply),
+    Error(i64),
+}
+
+impl Answer {
+    /// `None` for a query, and anything malformed.
+    pub(super) fn parse(packet: &[u8]) -> Option<Self> {
+        // libtorrent's errors have an `r` too.
+        match field(packet, "e") {
+            Some(error) => take_number(&mut error.strip_prefix(b"li")?, b'e').map(Self::Error),
+            None => Reply::parse(packet).map(Self::Reply),
+        }
+    }
+
+    /// Whether the node has the item now, or one that has overtaken it.
+    pub(super) const fn confirms_put(&self) -> bool {
+        matches!(self, Self::Reply(_) | Self::Error(OLD_SEQUENCE_NUMBER))
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Reply {
     pub(super) id: NodeId,
     pub(super) nodes: Vec<Node>,
     pub(super) token: Option<Vec<u8>>,
@@ -147,14 +184,11 @@ pub(super) struct Reply {
 }
 
 impl Reply {
-    /// `None` for a query, an error, and anything malformed.
-    pub(super) fn parse(packet: &[u8]) -> Option<Self> {
+    fn parse(packet: &[u8]) -> Option<Self> {
         let body = field(packet, "r")?;
         let nodes = string(body, "nodes").unwrap_or_default();
         let token = string(body, "token").filter(|token| token.len() <= MAX_TOKEN);
         Some(Self {
-            transaction: string(packet, "t")?.try_into().ok()?,
-            seen_at: string(packet, "ip").and_then(address),
             id: string(body, "id")?.try_into().ok()?,
             nodes: nodes.as_chunks().0.iter().filter_map(node).collect(),
             token: token.map(Into::into),
@@ -239,6 +273,18 @@ mod tests {
     use super::*;
 
     #[test]
+    fn an_error_is_no_reply_even_if_it_has_an_id() {
+        let id = entry("id", &[2; 20]);
+        let parts: [&[u8]; 3] = [
+            b"d1:eli203e13:invalid tokene1:rd",
+            &id,
+            b"e1:t4:abcd1:y1:ee",
+        ];
+        let answer = Answer::parse(&parts.concat()).unwrap();
+        assert!(matches!(answer, Answer::Error(203)) && !answer.confirms_put());
+    }
+
+    #[test]
     fn no_damage_to_a_reply_yields_another_item() {
         let keys = SoftKeys::from_seed([1; 32]);
         let name = Name {
@@ -256,7 +302,10 @@ mod tests {
         ];
         let packet = parts.concat();
         let reply = Reply::parse(&packet).unwrap();
-        assert_eq!(reply.seen_at, "192.0.2.7:9".parse().ok());
+        assert_eq!(
+            Head::parse(&packet).unwrap().seen_at,
+            "192.0.2.7:9".parse().ok()
+        );
         assert_eq!(reply.item.as_ref(), Some(&item));
         for at in 0..packet.len() {
             for byte in *b"el9:" {

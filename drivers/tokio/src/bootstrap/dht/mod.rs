@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `board.rs` | the slots of a rendezvous |
 //! | `directory.rs` | the records of `--public` |
-//! | `lookup.rs` | finding an item's nodes |
+//! | `lookup.rs`, `search.rs` | finding an item's nodes, and whom to believe |
 //! | `client.rs`, `krpc.rs` | queries and replies, and their bytes |
 //! | `known.rs` | the ways in, and the file `dht` |
 
@@ -14,17 +14,17 @@ mod directory;
 mod known;
 mod krpc;
 mod lookup;
+mod search;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use tokio::sync::mpsc::WeakSender;
+use tokio::sync::{mpsc::WeakSender, oneshot};
 use tokio::task::JoinSet;
-use tom_engine::Slot;
+use tom_engine::{BoardAnswer, Slot};
 use tom_host::{Identity, clock};
 
 use super::{Bootstrap, Sources};
-use crate::Error;
 use crate::media::Engine;
 use crate::pump::Command;
 use board::Board;
@@ -39,21 +39,17 @@ pub(crate) struct Dht {
 }
 
 impl Dht {
-    pub(crate) fn new(
-        sources: &Sources,
-        identity: &Identity,
-        pump: WeakSender<Command>,
-    ) -> Result<Self, Error> {
+    pub(crate) fn new(sources: &Sources, identity: &Identity, pump: WeakSender<Command>) -> Self {
         let file = sources.data.as_ref().map(|dir| dir.join("dht"));
         let known = Known::open(sources.dht_routers.clone(), file);
-        let client = Arc::new(Client::new(tom_host::random()?, pump, known));
+        let client = Arc::new(Client::new(pump, known));
         let mut tasks = JoinSet::new();
         if sources.public {
             let directory = Directory::new(client.clone(), identity.clone());
             tasks.spawn(async move { _ = directory.run().await });
         }
         let board = Arc::new(Board::new(client));
-        Ok(Self { board, tasks })
+        Self { board, tasks }
     }
 }
 
@@ -73,14 +69,24 @@ impl Bootstrap {
         while dht.tasks.try_join_next().is_some() {}
         let board = dht.board.clone();
         dht.tasks.spawn(async move {
-            let answer = match record {
-                Some(record) => board.write(slot, record).await,
-                None => board.read(slot).await,
+            let report = |answer: BoardAnswer| {
+                (board.client)
+                    .in_pump(move |pump| pump.engine.board_answered(clock::now(), slot, &answer))
             };
-            let client = &board.client;
-            client
-                .in_pump(move |pump| pump.engine.board_answered(clock::now(), slot, &answer))
-                .await;
+            if let Some(record) = record {
+                report(board.write(slot, record).await).await;
+            } else {
+                let (asker, answer) = oneshot::channel();
+                let reported = async { report(answer.await.ok()?).await };
+                futures_util::future::join(board.read(slot, asker), reported).await;
+            }
         });
+    }
+
+    /// This node's own addresses have changed.
+    pub(crate) fn note_new_network(&self) {
+        if let Some(dht) = &self.dht {
+            dht.board.client.note_new_network();
+        }
     }
 }
