@@ -355,7 +355,13 @@ fn a_link_that_may_pause_is_closed_only_after_forty_seconds() {
 /// OVL-43. Node 1 is a member, and dials node 2 after its restart.
 #[test]
 fn a_remembered_peer_makes_no_member_of_a_node_that_has_not_served() {
-    for (has_served, serves) in [(Some(false), false), (Some(true), true), (None, true)] {
+    for (has_served, is_behind_nat, serves) in [
+        (Some(false), false, false),
+        (Some(true), false, true),
+        (Some(true), true, true),
+        (None, false, true),
+        (None, true, false),
+    ] {
         let mut village = Village::new(1);
         for _ in 0..3 {
             village.add(config(NetworkSettings::default()));
@@ -365,6 +371,11 @@ fn a_remembered_peer_makes_no_member_of_a_node_that_has_not_served() {
         let met = [village.key(1).handle()];
         village.input(2, Input::Command(api::Command::Resume(has_served, &met)));
         village.link(1, 2, Wire::default());
+        if is_behind_nat {
+            let (link, seen) = (village.links(2, 1)[0], place(7));
+            let frame = Candidates::parse(&seen).expect("a list");
+            village.inject(2, link, &made(|out| Frame::Candidates(frame).emit(out)));
+        }
         village.run(Span::from_secs(3_600));
         assert_eq!(village.houses[2].node.network_status().serves, serves);
     }

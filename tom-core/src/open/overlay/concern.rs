@@ -216,6 +216,11 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     }
 
     fn on_address_noted(host: &mut H) {
+        if let Some((ring, cx, _)) = host.ring()
+            && let Some(restart) = &mut ring.peers.state.restart
+        {
+            restart.note_seen(cx.own.is_translated());
+        }
         note_change(host);
     }
 }

@@ -154,7 +154,7 @@ fn note_link(ring: &mut ring::Ring<'_>, cx: &mut Context<'_>, at: LinkRef, intro
         ring.peers.state.reached_at = Some(now);
         ring.peers.state.was_reached_here = true;
     } else if !introduced && let Some(restart) = &mut ring.peers.state.restart {
-        restart.note_dial(now);
+        restart.note_dial(now, cx.own.is_translated());
     }
     announce_if_serving(ring, now, served);
     ring.peers.note_contact(handle, now);

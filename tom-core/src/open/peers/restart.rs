@@ -32,13 +32,25 @@ impl Restart {
         is_translated && now < self.until && self.has_served == Some(false)
     }
 
+    /// Behind a NAT, only the record of having served justifies a presumption.
+    fn may_presume(&self, is_translated: bool) -> bool {
+        !is_translated || self.has_served == Some(true)
+    }
+
+    /// A neighbour has said where it sees this node, which may come after its dial.
+    pub(crate) fn note_seen(&mut self, is_translated: bool) {
+        if !self.may_presume(is_translated) {
+            self.presumed_at = None;
+        }
+    }
+
     /// A peer that is no stranger has dialled.
-    pub(crate) fn note_dial(&mut self, now: Instant) {
+    pub(crate) fn note_dial(&mut self, now: Instant, is_translated: bool) {
         if now >= self.until {
             return;
         }
         self.is_dialled = true;
-        if self.has_served.is_none() {
+        if self.has_served.is_none() && self.may_presume(is_translated) {
             self.presumed_at = Some(now);
         }
     }
@@ -46,7 +58,7 @@ impl Restart {
     /// A presumption lasts while no stranger could replace it.
     pub(crate) fn review(&mut self, now: Instant, ring: Outlook) {
         let lasts = ring.is_small || ring.has_few_strangers && self.has_served == Some(true);
-        let may_serve = self.is_dialled && !self.doubts_dials(now, ring.is_translated);
+        let may_serve = self.is_dialled && self.may_presume(ring.is_translated);
         let is_needed = may_serve && ring.has_no_member && now < self.until;
         if is_needed || lasts && self.presumed_at.is_some() {
             self.presumed_at = Some(now);
