@@ -122,8 +122,12 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
 
     #[inline]
     fn route_copy(&mut self, arrival: &Arrival, query: RouteQuery, bytes: &mut [u8]) -> RouteHint {
+        let is_closed = self.cx.config.open.is_none();
+        if is_closed && !crate::open::uplink::may_have_carriers(&self.cx) {
+            return RouteHint::None;
+        }
         let behind = self.link_behind_for(query).map(RouteHint::Over);
-        if self.cx.config.open.is_none() {
+        if is_closed {
             return behind.unwrap_or(RouteHint::None);
         }
         let hint = behind.or_else(|| ring::route_copy(self, arrival, query));
