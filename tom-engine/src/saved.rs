@@ -71,6 +71,12 @@ impl Saved {
         entry.map(|(_, value)| value.as_str())
     }
 
+    /// The values of a key that may have several.
+    pub fn list(&self, key: &str) -> impl Iterator<Item = &str> {
+        let values = self.get(key).unwrap_or_default().split(',').map(bare);
+        values.filter(|value| !value.is_empty())
+    }
+
     /// Whether a switch is set to anything but `false`.
     #[must_use]
     pub fn is_on(&self, switch: &str) -> bool {

@@ -52,6 +52,8 @@ pub struct Builder {
     /// The store takes only decisions.
     only_decisions: bool,
     overrides_no_store: bool,
+    #[cfg(feature = "dht")]
+    takes_saved_meet: Option<bool>,
     sources: Sources,
     listen: Option<SocketAddr>,
     peers: Vec<Peer>,
@@ -111,6 +113,8 @@ impl Default for Builder {
             store: None,
             only_decisions: false,
             overrides_no_store: false,
+            #[cfg(feature = "dht")]
+            takes_saved_meet: None,
             sources: Sources::default(),
             listen: None,
             peers: Vec::new(),

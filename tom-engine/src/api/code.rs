@@ -166,7 +166,7 @@ codes! {
     AwaitsAcceptance = "awaits_acceptance", FINAL;
     /// The transfer has stopped at its recipient, who can resume it.
     AwaitsResume = "awaits_resume", FINAL;
-    /// It waits for the DHT, which does not answer.
+    /// It waits for the DHT, which does not answer, or which this node does not use.
     AwaitsDht = "awaits_dht", FINAL;
     /// The other node is online, but the two NATs need a node that both can reach.
     AwaitsRelay = "awaits_relay", FINAL;

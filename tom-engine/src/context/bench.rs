@@ -161,6 +161,8 @@ impl Context for Bench {
 
     fn note_written_to(&mut self, _peer: PublicKey) {}
 
+    fn note_new_members(&mut self) {}
+
     fn note_stranger(&mut self, _peer: PublicKey) {}
 
     fn send_message(

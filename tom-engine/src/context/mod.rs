@@ -87,6 +87,8 @@ pub(crate) trait Context {
     fn note_written_to(&mut self, peer: PublicKey);
     /// The peer may have become a friend, but the user has not made it a contact.
     fn note_stranger(&mut self, peer: PublicKey);
+    /// A group has other members, whom a rendezvous may have to seek.
+    fn note_new_members(&mut self);
 
     // Sending.
 

@@ -114,7 +114,7 @@ impl<K: Keys> Engine<K> {
             self.messenger.news.is_due = true;
         }
         self.messenger.send_pause_notices(&self.rooms.ports);
-        self.messenger.tick(&self.rooms.ports);
+        self.messenger.tick(&self.rooms.ports, &self.rooms.groups);
     }
 
     /// When the next [`tick`](Self::tick) is due. The deadline may be in the past. Call this after polling.

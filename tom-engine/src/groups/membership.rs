@@ -95,6 +95,7 @@ impl Group {
         let now = cx.now();
         let own = cx.address();
         let former = core::mem::replace(&mut self.current, current);
+        cx.note_new_members();
         // The group has just been entered or restored, so nothing in it is news.
         let is_first = former.members.is_empty();
 

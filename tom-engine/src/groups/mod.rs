@@ -58,7 +58,7 @@ use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
 use crate::StoreKey;
-use crate::api::{Hex, RequestError, RequestId};
+use crate::api::{GroupState, Hex, RequestError, RequestId};
 use crate::context::{Context, Reach};
 use crate::files::Transfers;
 use crate::ports::Ports;
@@ -122,6 +122,13 @@ impl Groups {
     pub(crate) fn deadline(&self) -> Option<Instant> {
         let alarms = self.table.all.values().map(|group| group.alarm.at);
         alarms.chain(self.files.deadline()).min()
+    }
+
+    /// Those who get each post from its author, and so need a way to each other. Spec GRP-12, RDV-3.
+    pub(crate) fn members_of_small_groups(&self) -> impl Iterator<Item = PublicKey> {
+        let groups = self.table.all.values();
+        let small = groups.filter(|it| it.state == GroupState::Member && !it.current.are_many());
+        small.flat_map(|group| group.current.keys_by_rank())
     }
 
     /// The groups catch up, as they do after the node's first link.

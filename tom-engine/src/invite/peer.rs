@@ -4,7 +4,7 @@ use alloc::borrow::ToOwned;
 use alloc::string::{String, ToString};
 use alloc::{format, vec, vec::Vec};
 use core::fmt;
-use core::net::{Ipv6Addr, SocketAddr};
+use core::net::{IpAddr, Ipv6Addr, SocketAddr};
 use core::str::FromStr;
 
 use tom_core::identity::{AddressError, PublicKey};
@@ -263,6 +263,23 @@ impl Peer {
     #[must_use]
     pub fn works_from_outside(&self) -> bool {
         super::make::is_open(self) || self.relays().next().is_some()
+    }
+
+    /// Whether it works from another network only through the DHT.
+    pub(crate) fn needs_board(&self) -> bool {
+        self.ticket().is_some() && !self.works_from_outside()
+    }
+
+    /// Whether one of its addresses may be in the local network of one of these: in the same /24.
+    pub(crate) fn may_be_near(&self, own: &[SocketAddr]) -> bool {
+        let is_near = |pair: (IpAddr, IpAddr)| match pair {
+            (IpAddr::V4(a), IpAddr::V4(b)) => a.is_loopback() || a.octets()[..3] == b.octets()[..3],
+            // Its firewall may let this node in.
+            (IpAddr::V6(_), IpAddr::V6(_)) => true,
+            _ => false,
+        };
+        let mut theirs = self.literal_addresses().into_iter();
+        theirs.any(|addr| own.iter().any(|own| is_near((addr.ip(), own.ip()))))
     }
 
     fn vias(&self) -> impl Iterator<Item = Self> {

@@ -26,12 +26,17 @@ const STRANGER_HEAD_START: Span = Span::from_millis(50);
 /// The initial cap on waits. It then grows as this fraction of the time since the peer was last seen.
 const SHORT_WAIT: Span = Span::from_secs(5);
 const ABSENCE_DIVISOR: u64 = 8;
+/// The same while a rendezvous looks for friends, which then also lifts the limit of a node that is alone.
+const RATIONED_DIVISOR: u64 = 2;
 /// The longest wait of a node that has other links.
 pub(super) const LONGEST_WAIT: Span = Span::from_secs(600);
 /// A peer counts as absent after this time.
 const ABSENT_AFTER: Span = Span::from_secs(120);
-/// While a rendezvous looks for friends, all who have been absent for [`LONGEST_WAIT`] share one dial in the first of
-/// these times, and one over all transports in the second.
+/// While a rendezvous looks for friends, a friend gets one dial over all transports, and then they all share one in
+/// this time.
+const SHARED_FULL_DIAL_EVERY: Span = Span::from_secs(120);
+/// All who have been absent for [`LONGEST_WAIT`] share one dial in the first of these times, and one over all
+/// transports in the second.
 const RATIONED_DIAL_EVERY: Span = Span::from_secs(120);
 const RATIONED_FULL_DIAL_EVERY: Span = Span::from_secs(3_600);
 
@@ -78,7 +83,7 @@ pub(super) struct Dials {
     under_way: usize,
     pub(super) is_rationed: bool,
     next_rationed: Instant,
-    next_rationed_full: Instant,
+    last_full: Instant,
 }
 
 impl Dials {
@@ -89,7 +94,7 @@ impl Dials {
             under_way: 0,
             is_rationed: false,
             next_rationed: now,
-            next_rationed_full: now,
+            last_full: now,
         }
     }
 
@@ -180,15 +185,18 @@ impl Dials {
         let (turn, _, wanted, at) = due.min()?;
         let source = self.sources.get_mut(at)?;
         let absence = now.since(source.since);
-        let mut is_full = absence < ABSENT_AFTER || source.next_full <= now;
-        if turn.is_some() {
+        let is_full = if turn.is_some() {
             self.next_rationed = now.plus(RATIONED_DIAL_EVERY);
-            is_full = self.next_rationed_full <= now;
-        }
+            now.since(self.last_full) >= RATIONED_FULL_DIAL_EVERY
+        } else if self.is_rationed && wanted == Wanted::Friend && source.tries > 0 {
+            source.next_full <= now && now.since(self.last_full) >= SHARED_FULL_DIAL_EVERY
+        } else {
+            absence < ABSENT_AFTER || source.next_full <= now
+        };
         if is_full {
             source.next_full =
                 now.plus(Span::from_millis(absence.as_millis() / 2).min(LONGEST_WAIT));
-            self.next_rationed_full = now.plus(RATIONED_FULL_DIAL_EVERY);
+            self.last_full = now;
         }
         source.due = None;
         source.tries = source.tries.saturating_add(1);
@@ -213,7 +221,7 @@ impl Dials {
     ) -> bool {
         self.sources.iter().any(|source| {
             source.peer.address == *peer
-                && now.since(source.since) >= ABSENT_AFTER
+                && (now.since(source.since) >= ABSENT_AFTER || self.is_rationed && source.tries > 0)
                 && source
                     .peer
                     .literal_addresses()
@@ -247,7 +255,12 @@ impl Dials {
         let source = self.sources.iter_mut().find(|source| source.peer == *peer);
         if let Some(source) = source {
             let absence = now.since(source.since).as_millis();
-            let cap = Span::from_millis(absence / ABSENCE_DIVISOR).clamp(SHORT_WAIT, longest);
+            let (divisor, longest) = if self.is_rationed {
+                (RATIONED_DIVISOR, longest.max(RATIONED_DIAL_EVERY))
+            } else {
+                (ABSENCE_DIVISOR, longest)
+            };
+            let cap = Span::from_millis(absence / divisor).clamp(SHORT_WAIT, longest);
             source.due = Some(now.plus(source.backoff.next(rng).min(jitter(cap, rng))));
         }
     }

@@ -172,7 +172,7 @@ impl Seeker {
         self.contacts.as_ref().map_or(0, |it| it.peers().len()) < ENOUGH_REMEMBERED
     }
 
-    /// While a rendezvous looks for friends, those who have long been absent are seldom dialled.
+    /// While a rendezvous looks for friends, those who are absent are dialled cheaply, and after a while seldom.
     pub(crate) const fn ration_dials(&mut self, is_rationed: bool) {
         self.dials.is_rationed = is_rationed;
     }

@@ -101,6 +101,12 @@ impl<K: Keys> Context for Messenger<K> {
         self.network.note_traffic(&mut self.base, peer);
     }
 
+    fn note_new_members(&mut self) {
+        if self.rendezvous.is_on() {
+            self.base.wake();
+        }
+    }
+
     fn note_stranger(&mut self, peer: PublicKey) {
         self.peering().note_stranger(&peer);
     }

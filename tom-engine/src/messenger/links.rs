@@ -95,6 +95,7 @@ impl<K: Keys> Messenger<K> {
     /// Tells the core of a link. Returns whether it had room.
     fn offer_link(&mut self, id: LinkId, link: &Link) -> bool {
         self.resume_place();
+        self.rendezvous.note_link(&link.peer);
         // The dials of a kept peer go on without the engine, and the core does not see the checks of a rendezvous.
         let search = || self.rendezvous.progress_with(self.base.now, &link.peer);
         if self.network.is_kept(&link.peer) || search().is_some() {

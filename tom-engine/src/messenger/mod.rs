@@ -68,6 +68,7 @@ use crate::Config;
 use crate::base::Base;
 use crate::contacts::ContactList;
 use crate::context::{Live, News};
+use crate::groups::Groups;
 use crate::links::Network;
 use crate::order::Arrivals;
 use crate::pacing::Pacing;
@@ -202,7 +203,7 @@ impl<K: Keys> Messenger<K> {
     }
 
     /// Runs the timers that are due. The core's come last, since the others may have given it work.
-    pub(crate) fn tick(&mut self, ports: &Ports) {
+    pub(crate) fn tick(&mut self, ports: &Ports, groups: &Groups) {
         let now = self.base.now;
         self.network.tick_noise(now);
         self.take_noise_events();
@@ -229,7 +230,7 @@ impl<K: Keys> Messenger<K> {
         self.base.report_full_tables();
         self.backlog.expire(&mut self.base, &self.spool);
         if self.base.upkeep_at.is_some_and(|at| at <= now) {
-            self.upkeep(ports);
+            self.upkeep(ports, groups);
         }
         if self
             .base
@@ -242,14 +243,19 @@ impl<K: Keys> Messenger<K> {
     }
 
     /// The timers that seldom move. Links that end come before the dials that may replace them.
-    fn upkeep(&mut self, ports: &Ports) {
+    fn upkeep(&mut self, ports: &Ports, groups: &Groups) {
         self.expire_early_links();
         self.network.keep_links(&mut self.base);
         self.retry_dials.tick(&mut self.base, &self.network.links);
         self.continue_anchors();
         if crate::HAS_RENDEZVOUS {
-            self.rendezvous
-                .tick(&mut self.base, &mut self.network, &self.contacts, ports);
+            self.rendezvous.tick(
+                &mut self.base,
+                &mut self.network,
+                &self.contacts,
+                ports,
+                groups,
+            );
         }
         self.network.keep_dialling(&mut self.base);
         let deadlines = [

@@ -4,12 +4,15 @@
 use tom_core::identity::{Keys, PublicKey};
 
 use super::retry::RetryDials;
-use crate::api::{RequestError, RequestId, reply, request};
+use crate::api::{Code, RequestError, RequestId, reply, request};
 use crate::base::Base;
 use crate::contacts::ContactList;
 use crate::links::{Network, Purpose};
 use crate::pacing::Pacing;
 use crate::rendezvous::Rendezvous;
+
+const NO_BOARD: &str = "from another network this invite needs the DHT, which this build lacks; attach to a running \
+                        `tom node --meet`, or join a node that both can reach";
 use crate::{Invite, Peer};
 
 /// Borrows the parts that treat a chosen peer differently from a stranger. It never drains the core.
@@ -62,6 +65,16 @@ impl<K: Keys> Peering<'_, K> {
 
     /// Dials a peer until it answers, and again whenever it is lost.
     fn befriend(&mut self, peer: &Peer) -> Result<(), RequestError> {
+        // A node that knows no address of its own cannot tell.
+        let own = self.network.candidates();
+        let is_far = own.iter().any(|it| !it.ip().is_loopback()) && !peer.may_be_near(own);
+        if !crate::HAS_RENDEZVOUS
+            && peer.needs_board()
+            && is_far
+            && !self.network.links.has(&peer.address)
+        {
+            return Err(RequestError::coded(Code::Unsupported, NO_BOARD));
+        }
         self.base.wake();
         if !self.network.seeker.invited_by(peer, self.base.now) {
             return Err(RequestError::TooManyPeers);

@@ -181,9 +181,7 @@ impl Meeting {
             self.write = Some(Task::at(now));
             self.began = now;
         }
-        if let BoardAnswer::Record(record) = answer
-            && let Some(card) = Card::open(&slot, record)
-        {
+        if let Some(card) = answer.record().and_then(|it| Card::open(&slot, it)) {
             self.take_card(now, card, rng);
         }
         self.read

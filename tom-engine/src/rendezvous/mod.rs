@@ -2,6 +2,7 @@
 //!
 //! This decides what to read and write, and when. The driver has the board, and is trusted with nothing but that.
 
+mod invitees;
 mod meeting;
 mod node;
 mod punch;
@@ -22,6 +23,7 @@ use tom_core::wire::punch::CHECK_LEN;
 
 use crate::Peer;
 use crate::contacts::ContactList;
+use crate::groups::Groups;
 use crate::join::Seeker;
 use crate::links::Links;
 use crate::output::Outputs;
@@ -35,6 +37,7 @@ use task::Task;
 use tickets::{Tickets, push_bounded};
 use whereabouts::Whereabouts;
 
+/// Beside those who have knocked lately.
 const MAX_SOUGHT: usize = 64;
 const MAX_WRITTEN_TO: usize = 8;
 /// The most reads and writes that the driver has at a time, and the pause between two that begin.
@@ -55,9 +58,20 @@ pub enum BoardAnswer {
     Silent,
 }
 
+impl BoardAnswer {
+    fn record(&self) -> Option<&[u8]> {
+        match self {
+            Self::Record(record) => Some(record),
+            Self::Empty | Self::Stored | Self::Silent => None,
+        }
+    }
+}
+
 /// How the search for a peer stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Progress {
+    /// Its invite needs the board, which this node does not use.
+    NoBoard,
     BoardIsSilent,
     Looking,
     Away,
@@ -84,6 +98,7 @@ pub(crate) struct Surroundings<'a> {
     pub(crate) seeker: &'a Seeker,
     pub(crate) contacts: &'a ContactList,
     pub(crate) ports: &'a Ports,
+    pub(crate) groups: &'a Groups,
 }
 
 impl Surroundings<'_> {
@@ -102,6 +117,8 @@ pub(crate) struct Rendezvous {
     meetings: Vec<Meeting>,
     /// The absent friends to whom the user has written last. They are sought even among too many.
     written_to: Vec<PublicKey>,
+    /// The makers of the last invites that need the board, until there is a link.
+    needs_board: Vec<PublicKey>,
     whereabouts: Whereabouts,
     budgets: Budgets,
     next_task: Instant,
@@ -117,6 +134,7 @@ impl Rendezvous {
             tickets: Tickets::default(),
             meetings: Vec::new(),
             written_to: Vec::new(),
+            needs_board: Vec::new(),
             whereabouts: Whereabouts::default(),
             budgets: Budgets::default(),
             next_task: Instant::ZERO,
@@ -143,11 +161,19 @@ impl Rendezvous {
 
     /// The ticket is kept even while this is off, since the user may turn it on next.
     pub(crate) fn note_invite(&mut self, maker: &Peer, now: Instant) {
+        self.note_link(&maker.address);
+        if maker.needs_board() {
+            push_bounded(&mut self.needs_board, MAX_WRITTEN_TO, maker.address);
+        }
         if crate::HAS_RENDEZVOUS
             && let Some(ticket) = maker.ticket()
         {
             self.tickets.hold(maker.address, ticket, now);
         }
+    }
+
+    pub(crate) fn note_link(&mut self, peer: &PublicKey) {
+        self.needs_board.retain(|other| other != peer);
     }
 
     /// The user has written to a contact and friend to whom there is no link.
@@ -223,24 +249,34 @@ impl Rendezvous {
             .seeker
             .remembered()
             .filter(|peer| around.contacts.people.has_name(peer));
-        let by_urgency = self
-            .tickets
-            .newcomers()
+        // Those whom others can choose come last, and callers have places of their own. Spec RDV-18.
+        let by_urgency = (self.tickets.held.iter().map(|held| held.maker))
             .chain(self.written_to.iter().copied())
-            .chain(self.tickets.invitees.iter().copied())
             .chain(friends.filter(|friend| around.contacts.has(friend)))
-            .chain(named);
-        let mut earlier = core::mem::take(&mut self.meetings);
-        for peer in by_urgency.filter(|peer| around.may_seek(peer) && !around.links.has(peer)) {
-            if self.meetings.len() == MAX_SOUGHT {
+            .chain(named)
+            .chain(self.tickets.invitees.iter().map(|invitee| invitee.peer))
+            .chain(around.groups.members_of_small_groups());
+        let all = (self.tickets.callers().map(|peer| (peer, true)))
+            .chain(by_urgency.map(|peer| (peer, false)));
+        let (mut earlier, mut room) = (core::mem::take(&mut self.meetings), MAX_SOUGHT);
+        for (peer, is_caller) in all.filter(|it| around.may_seek(&it.0) && !around.links.has(&it.0))
+        {
+            if self.meetings.len() == room {
                 break;
             }
+            room += usize::from(is_caller);
             if let Some(at) = earlier.iter().position(|meeting| meeting.peer == peer) {
                 self.meetings.push(earlier.swap_remove(at));
             } else if self.meetings.iter().all(|meeting| meeting.peer != peer) {
                 self.meetings
                     .extend(Meeting::new(peer, around, &mut self.rng));
             }
+        }
+        if earlier
+            .iter()
+            .any(|meeting| around.links.has(&meeting.peer))
+        {
+            self.whereabouts.confirm();
         }
     }
 

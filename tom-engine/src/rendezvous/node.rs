@@ -8,6 +8,7 @@ use super::{Action, Path, Rendezvous, Surroundings};
 use crate::Output;
 use crate::base::Base;
 use crate::contacts::ContactList;
+use crate::groups::Groups;
 use crate::links::Network;
 use crate::ports::Ports;
 
@@ -18,6 +19,7 @@ impl Rendezvous {
         network: &mut Network<K>,
         contacts: &ContactList,
         ports: &Ports,
+        groups: &Groups,
     ) {
         let around = Surroundings {
             now: base.now,
@@ -29,6 +31,7 @@ impl Rendezvous {
             seeker: &network.seeker,
             contacts,
             ports,
+            groups,
         };
         for action in self.run(&around) {
             action.execute(base, network);

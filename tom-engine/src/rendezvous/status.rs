@@ -9,10 +9,10 @@ use super::{Progress, Rendezvous};
 use crate::api::{Code, reply};
 
 impl Rendezvous {
-    /// `None` if this peer is not sought.
+    /// `None` if this peer is not sought, and need not be.
     pub(crate) fn progress_with(&self, now: Instant, peer: &PublicKey) -> Option<Progress> {
         if !self.is_on() {
-            return None;
+            return self.needs_board.contains(peer).then_some(Progress::NoBoard);
         }
         self.sought(now)
             .find_map(|(other, progress)| (other == *peer).then_some(progress))
@@ -38,6 +38,10 @@ impl Progress {
     /// What a message to this peer waits for, as a code and in words.
     pub(crate) const fn explain(self) -> (Code, &'static str) {
         match self {
+            Self::NoBoard => (
+                Code::AwaitsDht,
+                "from another network its recipient's invite needs the DHT, which this node does not use; turn `meet` on, or join a node that both can reach",
+            ),
             Self::BoardIsSilent => (
                 Code::AwaitsDht,
                 "the DHT does not answer, so its recipient cannot be found; is UDP blocked here?",
@@ -48,7 +52,7 @@ impl Progress {
             ),
             Self::Away => (
                 Code::AwaitsPeer,
-                "its recipient does not answer in the DHT: they are away, or do not look for you there",
+                "its recipient does not answer in the DHT: they are away, do not look for you there, or one of your clocks is wrong",
             ),
             Self::NoPath => (
                 Code::AwaitsRelay,

@@ -9,7 +9,7 @@ const PATIENCE: Span = Span::from_secs(60);
 const SHORTEST_PAUSE: Span = Span::from_secs(1);
 /// All tasks of one kind share this pace at rest. Many NATs forget a mapping after 30 s.
 const PAUSE_AT_REST: Span = Span::from_secs(20);
-/// Until then, a pause is this fraction of the time without news.
+/// Until then, a pause is this fraction of the time without news, or twice that if there are several tasks.
 const QUIET_DIVISOR: u64 = 16;
 
 #[derive(Clone, Copy, Debug)]
@@ -63,5 +63,6 @@ impl Task {
 /// The pause of one among `count` tasks, if it has had no news for `quiet`.
 pub(super) fn pause(quiet: Span, count: usize) -> Span {
     let longest = PAUSE_AT_REST.times(count.max(1) as u64);
-    Span::from_millis(quiet.as_millis() / QUIET_DIVISOR).clamp(SHORTEST_PAUSE, longest)
+    let pause = Span::from_millis(quiet.as_millis() / QUIET_DIVISOR);
+    (pause.times(count.clamp(1, 2) as u64)).clamp(SHORTEST_PAUSE, longest)
 }

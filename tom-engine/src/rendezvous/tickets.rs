@@ -6,6 +6,7 @@ use tom_core::entropy::Drbg;
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
 use tom_core::time::{Instant, Span, UnixTime};
 
+use super::invitees::{Invitee, Invitees, TicketName};
 use super::record::{Knock, Secret};
 use super::task::{Task, pause};
 use super::{Action, BoardAnswer, Slot, Surroundings};
@@ -16,17 +17,24 @@ const WEEK: Span = Span::from_secs(7 * 86_400);
 /// Those of this week and the last, and a public node's own key.
 const MAX_ISSUED: usize = 3;
 const MAX_HELD: usize = 8;
-const MAX_CALLERS: usize = 4;
-const MAX_INVITEES: usize = 32;
+/// For each ticket.
+const MAX_CALLERS: usize = 8;
 const CALLER_LIFE: Span = Span::from_secs(600);
-/// The holders of one ticket overwrite each other's knocks. The first pause outlasts that of a maker at rest.
-const FIRST_KNOCK_PAUSE: Span = Span::from_secs(20);
+/// That is enough to meet, so until then a caller makes no room for another.
+const CALLER_GRACE: Span = Span::from_secs(60);
+/// The holders of one ticket overwrite each other's knocks, so each repeats its own. A maker at rest may need 20 s to
+/// notice the first, and so the pause grows only by a quarter each time.
+const FIRST_KNOCK_PAUSE: Span = Span::from_secs(2);
+/// With a link, a knock only makes an invitee, and outlasts the pause of a maker at rest.
+const LINKED_KNOCK_PAUSE: Span = Span::from_secs(20);
 const LONGEST_KNOCK_PAUSE: Span = Span::from_secs(600);
+const SILENT_PAUSE: Span = Span::from_secs(5);
 const KNOCKS_WHILE_LINKED: u8 = 2;
 /// The first byte of each entry in the record.
 const ISSUED: u8 = 1;
 const HELD: u8 = 2;
-const INVITEE: u8 = 3;
+const INVITEE_OF_0_6: u8 = 3;
+const INVITEE: u8 = 4;
 
 /// A ticket of this node, whose slot it reads.
 #[derive(Debug)]
@@ -37,9 +45,24 @@ pub(super) struct Issued {
     pub(super) read: Task,
     last_news: Instant,
     last_knock: Option<Knock>,
+    /// The oldest comes first.
+    callers: Vec<Caller>,
 }
 
 impl Issued {
+    fn name(&self) -> TicketName {
+        crate::wire::prefix(self.ticket.as_bytes())
+    }
+
+    /// Spec RDV-18.
+    fn note_caller(&mut self, peer: PublicKey, now: Instant) {
+        self.callers.retain(|other| other.peer != peer);
+        let has_had_its_turn = |oldest: &Caller| now.since(oldest.since) >= CALLER_GRACE;
+        if self.callers.len() < MAX_CALLERS || self.callers.first().is_some_and(has_had_its_turn) {
+            push_bounded(&mut self.callers, MAX_CALLERS, Caller { peer, since: now });
+        }
+    }
+
     pub(super) fn start_read(&mut self, around: &Surroundings<'_>) -> Action {
         let slot = Secret::of_ticket(&self.ticket).slot(around.keys.public(), around.time);
         self.read.start(slot, around.now);
@@ -50,12 +73,13 @@ impl Issued {
 /// Another node's ticket, with which this one knocks.
 #[derive(Debug)]
 pub(super) struct Held {
-    maker: PublicKey,
+    pub(super) maker: PublicKey,
     ticket: PublicKey,
     /// `None` until the node knows the time.
     expiry: Option<UnixTime>,
     pub(super) write: Task,
     knocks: u8,
+    is_linked: bool,
     pause: Span,
 }
 
@@ -72,6 +96,7 @@ impl Held {
             expiry,
             write: Task::at(now),
             knocks: 0,
+            is_linked: false,
             pause: FIRST_KNOCK_PAUSE,
         }
     }
@@ -88,15 +113,17 @@ impl Held {
 
     fn take_answer(&mut self, now: Instant, answer: &BoardAnswer, rng: &mut Drbg) {
         if *answer == BoardAnswer::Silent {
-            return self
-                .write
-                .finish(now, Span::from_millis(self.pause.as_millis() / 4));
+            let pause = Span::from_millis(self.pause.as_millis() / 4);
+            return self.write.finish(now, pause.max(SILENT_PAUSE));
         }
         self.knocks = self.knocks.saturating_add(1);
+        if self.is_linked {
+            self.pause = self.pause.max(LINKED_KNOCK_PAUSE);
+        }
         let least = self.pause.as_millis();
         self.write
             .finish(now, Span::from_millis(least + rng.below(least)));
-        self.pause = self.pause.times(2).min(LONGEST_KNOCK_PAUSE);
+        self.pause = Span::from_millis(least + least / 4).min(LONGEST_KNOCK_PAUSE);
     }
 }
 
@@ -104,8 +131,8 @@ impl Held {
 #[derive(Clone, Copy, Debug)]
 struct Caller {
     peer: PublicKey,
-    has_invite: bool,
-    until: Instant,
+    /// Its last knock.
+    since: Instant,
 }
 
 /// In each list the newest comes last, and the oldest makes room.
@@ -113,8 +140,7 @@ struct Caller {
 pub(super) struct Tickets {
     pub(super) issued: Vec<Issued>,
     pub(super) held: Vec<Held>,
-    callers: Vec<Caller>,
-    pub(super) invitees: Vec<PublicKey>,
+    pub(super) invitees: Invitees,
     /// The record as it is in the store.
     stored: Vec<u8>,
 }
@@ -126,6 +152,10 @@ pub(super) fn push_bounded<T>(list: &mut Vec<T>, capacity: usize, item: T) {
     list.push(item);
 }
 
+pub(super) const fn week_of(time: UnixTime) -> u32 {
+    (time.as_secs() / WEEK.as_secs()) as u32
+}
+
 impl Tickets {
     /// The ticket for an invite that is made now. Spec RDV-5.
     pub(super) fn issue(
@@ -135,7 +165,7 @@ impl Tickets {
         time: UnixTime,
     ) -> Option<PublicKey> {
         let private = keys.agree(&keys.public().to_x()).ok()?;
-        let week = (time.as_secs() / WEEK.as_secs()).to_le_bytes();
+        let week = u64::from(week_of(time)).to_le_bytes();
         let seed = hash(&[b"ToM1-week", private.as_bytes(), &week]);
         let ticket = *SoftKeys::from_seed(seed).public();
         self.listen(ticket, Some(time.plus(WEEK)), now);
@@ -143,13 +173,14 @@ impl Tickets {
     }
 
     pub(super) fn listen(&mut self, ticket: PublicKey, expiry: Option<UnixTime>, now: Instant) {
-        self.issued.retain(|issued| issued.ticket != ticket);
+        let earlier = self.issued.extract_if(.., |it| it.ticket == ticket).next();
         let issued = Issued {
             ticket,
             expiry,
             read: Task::at(now),
             last_news: now,
             last_knock: None,
+            callers: earlier.map(|it| it.callers).unwrap_or_default(),
         };
         push_bounded(&mut self.issued, MAX_ISSUED, issued);
     }
@@ -179,10 +210,10 @@ impl Tickets {
         }
     }
 
-    /// Those who are to meet for the first time.
-    pub(super) fn newcomers(&self) -> impl Iterator<Item = PublicKey> {
-        let makers = self.held.iter().map(|held| held.maker);
-        makers.chain(self.callers.iter().map(|caller| caller.peer))
+    /// Those who have knocked lately.
+    pub(super) fn callers(&self) -> impl Iterator<Item = PublicKey> {
+        let callers = self.issued.iter().flat_map(|issued| &issued.callers);
+        callers.map(|caller| caller.peer)
     }
 
     /// Returns the writer of a new knock.
@@ -201,25 +232,17 @@ impl Tickets {
             .issued
             .iter_mut()
             .find(|issued| issued.read.awaits(slot))?;
+        let knock = answer.record().and_then(|it| Knock::open(&slot, it));
+        let new = knock.filter(|knock| issued.last_knock.replace(*knock) != Some(*knock));
+        if let Some(knock) = new {
+            // Others may be knocking too.
+            issued.last_news = now;
+            issued.note_caller(knock.writer, now);
+        }
         issued
             .read
             .finish(now, pause(now.since(issued.last_news), count));
-        let BoardAnswer::Record(record) = answer else {
-            return None;
-        };
-        let knock = Knock::open(&slot, record)?;
-        if issued.last_knock.replace(knock) == Some(knock) {
-            return None;
-        }
-        let peer = knock.writer;
-        let caller = Caller {
-            peer,
-            has_invite: issued.expiry.is_some(),
-            until: now.plus(CALLER_LIFE),
-        };
-        self.callers.retain(|other| other.peer != peer);
-        push_bounded(&mut self.callers, MAX_CALLERS, caller);
-        Some(peer)
+        Some(new?.writer)
     }
 
     /// Drops what has lapsed, is done or is blocked. Spec RDV-3 to RDV-6.
@@ -228,16 +251,20 @@ impl Tickets {
             .retain(|issued| issued.expiry.is_none_or(|expiry| around.time < expiry));
         self.held.retain_mut(|held| {
             let expiry = *held.expiry.get_or_insert(around.time.plus(WEEK));
-            let is_done = held.knocks >= KNOCKS_WHILE_LINKED && around.links.has(&held.maker);
+            held.is_linked = around.links.has(&held.maker);
+            let is_done = held.knocks >= KNOCKS_WHILE_LINKED && held.is_linked;
             around.time < expiry && !is_done && around.may_seek(&held.maker)
         });
-        self.invitees.retain(|peer| !around.ports.is_blocked(peer));
-        self.callers
-            .retain(|caller| around.now < caller.until && around.may_seek(&caller.peer));
-        let has_come = |caller: &mut Caller| caller.has_invite && around.links.has(&caller.peer);
-        for Caller { peer, .. } in self.callers.extract_if(.., has_come) {
-            self.invitees.retain(|other| *other != peer);
-            push_bounded(&mut self.invitees, MAX_INVITEES, peer);
+        let is_linked = |peer: &PublicKey| around.links.has(peer);
+        (self.invitees).review(around.time, |it| around.ports.is_blocked(it), is_linked);
+        for issued in &mut self.issued {
+            let is_recent = |caller: &Caller| around.now.since(caller.since) < CALLER_LIFE;
+            (issued.callers).retain(|caller| is_recent(caller) && around.may_seek(&caller.peer));
+            let (ticket, week) = (issued.name(), week_of(around.time));
+            let has_come = |caller: &mut Caller| issued.expiry.is_some() && is_linked(&caller.peer);
+            for Caller { peer, .. } in issued.callers.extract_if(.., has_come) {
+                self.invitees.admit(Invitee { peer, ticket, week });
+            }
         }
     }
 
@@ -257,9 +284,11 @@ impl Tickets {
             record.extend(held.expiry.map_or(0, UnixTime::as_secs).to_le_bytes());
             record.extend(held.maker.as_bytes());
         }
-        for peer in &self.invitees {
+        for invitee in self.invitees.iter() {
             record.push(INVITEE);
-            record.extend(peer.as_bytes());
+            record.extend(invitee.peer.as_bytes());
+            record.extend(invitee.ticket);
+            record.extend(invitee.week.to_le_bytes());
         }
         if record == self.stored {
             return None;
@@ -292,7 +321,16 @@ impl Tickets {
                     push_bounded(&mut self.held, MAX_HELD, Held::new(maker, key, expiry, now));
                 }
             }
-            INVITEE => push_bounded(&mut self.invitees, MAX_INVITEES, key),
+            INVITEE_OF_0_6 => self.invitees.admit(Invitee {
+                peer: key,
+                ticket: TicketName::default(),
+                week: 0,
+            }),
+            INVITEE => self.invitees.admit(Invitee {
+                peer: key,
+                ticket: reader.array()?,
+                week: reader.u32()?,
+            }),
             _ => return None,
         }
         Some(())

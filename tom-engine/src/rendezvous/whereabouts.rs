@@ -12,7 +12,7 @@ use super::record::Card;
 /// With so few, two fresh reports outvote the old ones.
 const MAX_REPORTS: usize = 4;
 /// A NAT with several addresses, or a board that lies, must not make a node write all the time. So the pause between
-/// two changes doubles up to the longest, until the address has been calm.
+/// two changes doubles up to the longest, until the address has been calm or has brought a link. Spec RDV-7.
 const FIRST_PAUSE: Span = Span::from_millis(250);
 const LONGEST_PAUSE: Span = Span::from_secs(600);
 const CALM_AFTER: Span = Span::from_secs(1_800);
@@ -41,6 +41,11 @@ impl Whereabouts {
             self.reports.remove(0);
         }
         self.reports.push(Report { by, at });
+    }
+
+    /// The card has brought a link, so it was no lie.
+    pub(super) const fn confirm(&mut self) {
+        self.pause = Span::ZERO;
     }
 
     /// How many report this IP address, and how many this port too.
@@ -73,6 +78,10 @@ impl Whereabouts {
 
     /// Returns whether the card has changed.
     pub(super) fn update(&mut self, around: &Surroundings<'_>) -> bool {
+        // The board has no say in this node's own addresses.
+        if around.addresses != self.card.addresses {
+            self.pause = Span::ZERO;
+        }
         let mut signal = self.signal();
         signal.search = around.traversal.is_some_and(|it| it.search);
         signal.low = around.traversal.is_some_and(|it| it.low_ports);

@@ -205,16 +205,82 @@ fn an_invite_outlasts_restarts_of_both_ends_for_a_week_and_no_longer() {
 }
 
 #[test]
-fn more_people_than_there_is_room_for_use_one_invite_at_once() {
-    let mut homes = Homes::new();
-    homes.start(1);
+fn many_people_use_an_old_invite_at_once() {
+    for (last, secs) in [(6, 45), (13, 120)] {
+        let mut homes = Homes::new();
+        homes.start(1);
+        let invite = homes.invite(1);
+        homes.run(330);
+        for number in 2..=last {
+            homes.start(number);
+            homes.join(number, &invite);
+        }
+        homes.run(secs);
+        assert!((2..=last).all(|number| homes.net.is_linked(1, number)));
+    }
+}
+
+#[test]
+fn many_keys_with_one_invite_displace_no_earlier_invitee() {
+    let mut homes = Homes::linked();
     let invite = homes.invite(1);
-    for number in 2..8 {
+    homes.net.stop(2);
+    for number in 10..50 {
         homes.start(number);
         homes.join(number, &invite);
+        homes.run(30);
+        assert!(homes.net.is_linked(1, number));
+        homes.net.stop(number);
     }
-    homes.run(300);
-    assert!((2..8).all(|number| homes.net.is_linked(1, number)));
+    homes.sleep(8 * DAY);
+    homes.start(1);
+    homes.start(2);
+    homes.run(60);
+    assert!(homes.net.is_linked(1, 2));
+}
+
+#[test]
+fn a_laptop_is_found_as_soon_after_its_twelfth_move_as_after_its_first() {
+    for has_new_address_inside in [false, true] {
+        let mut homes = Homes::linked();
+        for place in 1..=12 {
+            let (now, laptop) = (homes.net.now, homes.net.host(2));
+            laptop.at = ([198, 53, place, 1], 4433).into();
+            if has_new_address_inside {
+                let private = ([10, place, 0, 2], 4433).into();
+                laptop.engine.advertise(now, &[private]);
+            }
+            homes.start(1);
+            homes.run(30);
+            homes.assert_delivers(1, 2);
+        }
+    }
+}
+
+#[test]
+fn the_members_of_a_small_group_meet_without_the_friend_who_has_invited_them() {
+    let mut homes = Homes::linked();
+    let invite = homes.invite(1);
+    homes.start(3);
+    homes.join(3, &invite);
+    homes.assert_delivers(3, 1);
+    let created = homes.net.call(1, request::CreateGroup::new("club".into()));
+    let Ok(Reply::Group(group)) = created else {
+        panic!("no group");
+    };
+    for number in [2, 3] {
+        let invite = request::InviteMember::new(group.group.clone(), key(number).into());
+        homes.net.call(1, invite).unwrap();
+        homes.run(5);
+        let accept = request::AcceptInvitation::new(group.group.clone());
+        homes.net.call(number, accept).unwrap();
+        homes.run(5);
+    }
+    homes.sleep(DAY);
+    homes.start(2);
+    homes.start(3);
+    homes.run(30);
+    assert!(homes.net.is_linked(2, 3));
 }
 
 #[test]
@@ -229,7 +295,17 @@ fn without_the_users_choice_the_board_is_left_alone() {
     homes.net.send(2, 1, b"hi");
     homes.run(600);
     assert_eq!(homes.reads + homes.writes, 0);
+    assert_eq!(homes.wait_of(2), Code::AwaitsDht);
     assert!(!homes.invite(1).contains("via="));
+}
+
+/// A build without the board refuses such an invite.
+#[test]
+fn an_invite_of_a_home_is_of_no_use_from_another_network_without_the_board() {
+    let invite: crate::Invite = Homes::invited().invite(1).parse().unwrap();
+    let is_near = |own: [u8; 4]| invite.peer.may_be_near(&[(own, 9).into()]);
+    assert!(invite.peer.needs_board());
+    assert!(is_near([192, 168, 1, 7]) && !is_near([192, 168, 2, 7]));
 }
 
 #[test]

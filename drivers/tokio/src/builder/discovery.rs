@@ -23,6 +23,28 @@ impl Builder {
         self
     }
 
+    /// For Python: the data directory's `dht-router` holds unless one is given, and with `or_meet` so does its `meet`.
+    #[cfg(feature = "dht")]
+    #[doc(hidden)]
+    #[must_use]
+    pub fn dht_as_saved(mut self, or_meet: bool) -> Self {
+        self.takes_saved_meet = Some(or_meet);
+        self
+    }
+
+    /// Unlike a restriction, a value that cannot be read counts as no.
+    #[cfg(feature = "dht")]
+    pub(super) fn take_saved_meet(&mut self, saved: &crate::saved::Saved) {
+        let Some(or_meet) = self.takes_saved_meet else {
+            return;
+        };
+        let is_hidden = self.advertise == crate::pump::Advertise::These(Vec::new());
+        self.sources.meet |= or_meet && !is_hidden && saved.get("meet") == Some("true");
+        if self.sources.dht_routers.is_empty() {
+            self.sources.dht_routers = saved.list("dht-router").map(Into::into).collect();
+        }
+    }
+
     /// Whether to find the open network, and friends who have moved, through the BitTorrent mainline DHT.
     ///
     /// The node then publishes its address together with its public IP addresses or relays, where anybody can read

@@ -40,6 +40,8 @@ impl Builder {
             if !flavour::ROUTER {
                 self.obey(&saved);
             }
+            #[cfg(feature = "dht")]
+            self.take_saved_meet(&saved);
         }
         self.apply_proxy()
     }

@@ -92,7 +92,9 @@ pub(crate) async fn turn_on(common: &Common, node: &mut Connection) -> anyhow::R
 pub(crate) const fn progress(code: Code) -> &'static str {
     match code {
         Code::AwaitsDht => "cannot be found, since the DHT does not answer; is UDP blocked here?",
-        Code::AwaitsPeer => "is away, or does not look for you with --meet",
+        Code::AwaitsPeer => {
+            "is away, does not look for you with --meet, or one of your clocks is wrong"
+        }
         Code::AwaitsRelay => {
             "is online, but your two NATs let no link through; join a node that both can reach"
         }
