@@ -35,6 +35,12 @@ async function pair(t: TestContext): Promise<[Tom, Tom]> {
   return [ann, await node(t, [await ann.invite()], { data: folder() })];
 }
 
+test("an invite that needs the DHT is named as the cause", async (t) => {
+  const [ann, ben] = [await node(t), await node(t)];
+  const invite = `tom://${ann.address}@127.0.0.1:9?via=${ann.address}@0.0.0.0:1`;
+  await assert.rejects(ben.send(invite, "hi", { timeout_ms: 1_000 }), /needs the DHT/);
+});
+
 function inbox(tom: Tom, port?: string): string[] {
   const texts: string[] = [];
   tom.onMessage(({ text }) => texts.push(text), { port });

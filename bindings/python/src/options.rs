@@ -24,6 +24,8 @@ pub(crate) struct Options {
     lan: bool,
     strict: bool,
     hybrid_only: bool,
+    meet: Option<bool>,
+    dht_routers: Vec<String>,
 }
 
 impl Options {
@@ -32,7 +34,12 @@ impl Options {
         let mut builder = Client::builder()
             .lan(self.lan)
             .connectivity(connectivity)
-            .hybrid_only(self.hybrid_only);
+            .hybrid_only(self.hybrid_only)
+            .meet(self.meet == Some(true))
+            .dht_as_saved(self.meet.is_none());
+        for router in self.dht_routers {
+            builder = builder.dht_router(router);
+        }
         if let Some(secret) = self.secret {
             builder = builder.identity(Identity::from_seed(array("a secret", &secret)?));
         }

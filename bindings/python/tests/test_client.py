@@ -4,6 +4,7 @@ import asyncio
 import gc
 import json
 import math
+import socket
 import tempfile
 import unittest
 from pathlib import Path
@@ -164,6 +165,27 @@ class Requests(Nodes):
             match await asyncio.wait_for(anext(events), PATIENCE):
                 case Notice("Unreachable", event={"peer": peer, "reason": str()}):
                     return self.assertEqual(peer, ABSENT)
+
+
+class Meeting(Nodes):
+    async def test_an_invite_that_needs_the_dht_is_named_as_the_cause(self) -> None:
+        node = await self.node()
+        with self.assertRaisesRegex(UnprovenError, "needs the DHT"):
+            await node.send(f"tom://{ABSENT}@127.0.0.1:9?via={ABSENT}@0.0.0.0:1", b"hi", timeout=1)
+
+    async def test_the_dht_is_asked_by_the_argument_or_the_saved_option(self) -> None:
+        router = socket.socket(type=socket.SOCK_DGRAM)
+        self.addCleanup(router.close)
+        router.bind(("127.0.0.1", 0))
+        router.setblocking(False)
+        self.data.mkdir()
+        for saved, meet, asks in [("true", False, False), ("no", None, False), ("true", None, True), ("false", True, True)]:
+            (self.data / "config.toml").write_text(f'meet = {saved}\ndht-router = ["127.0.0.1:{router.getsockname()[1]}"]\n')
+            async with Client(self.data, listen=HERE, meet=meet) as node:
+                self.assertEqual("via=" in await node.invite(), asks)
+                if asks:
+                    query = await asyncio.wait_for(asyncio.get_running_loop().sock_recv(router, 2_000), PATIENCE)
+                    self.assertIn(b"find_node", query)
 
 
 class DataFolder(Nodes):

@@ -42,8 +42,9 @@ export class UnprovenError extends CodedError {
   constructor(
     readonly id: string,
     readonly state: api.State,
+    reason?: string,
   ) {
-    super(`no proof of delivery; the message's state is ${state}`, {
+    super(`no proof of delivery; the message's state is ${state}${reason ? `: ${reason}` : ""}`, {
       code: state === "expired" ? "expired" : "unproven",
     });
   }
@@ -78,6 +79,7 @@ export class Tom {
   readonly #inbox = new Inbox(this.#link, (message) => this.#backend.confirm(message));
   #backend!: Backend;
   #restarts = 0;
+  #reasons: Promise<Map<string, string> | undefined> | undefined;
 
   private constructor(data: string) {
     this.files = new Files(this.#link, openDisk(data));
@@ -147,7 +149,18 @@ export class Tom {
     }
     if (state() === "delivered" || state() === "read") return id;
     signal?.throwIfAborted();
-    throw new UnprovenError(id, state());
+    throw new UnprovenError(id, state(), state() === "pending" ? await this.#reasonFor(id) : undefined);
+  }
+
+  /** Why a message waits. Sends that end together share one look at the outbox. */
+  async #reasonFor(id: string): Promise<string | undefined> {
+    this.#reasons ??= this.request({ do: "outbox" })
+      .then((outbox) => new Map(outbox.map((it) => [it.id, it.reason])))
+      .catch(() => undefined)
+      .finally(() => {
+        this.#reasons = undefined;
+      });
+    return (await this.#reasons)?.get(id);
   }
 
   /** Puts a message into the outbox, waiting up to `timeout_ms` for room. Events report its progress. */

@@ -46,6 +46,9 @@ class Client(AsyncCalls):
         advertise: Each `IP:PORT` that others may dial. Default: those that the node detects.
         strict: Turns off port mapping, port search, QUIC 0-RTT data and links through 6to4 and Teredo.
         hybrid_only: Whether to send and take only messages with post-quantum encryption. Default: it is preferred.
+        meet: Whether to meet friends behind NATs through the BitTorrent DHT, whose nodes then see this IP address.
+            Default: as the command has saved it in `data`, or else no.
+        dht_routers: Each `HOST:PORT` at which to enter the DHT. Default: the saved ones, or else the public ones.
     """
 
     def __init__(
@@ -64,6 +67,8 @@ class Client(AsyncCalls):
         advertise: str | Iterable[str] | None = None,
         strict: bool = False,
         hybrid_only: bool = False,
+        meet: bool | None = None,
+        dht_routers: str | Iterable[str] = (),
     ) -> None:
         self._options: dict[str, object] = {
             "data": None if data is None else absolute(data),
@@ -79,11 +84,14 @@ class Client(AsyncCalls):
             "advertise": None if advertise is None else _as_list(advertise),
             "strict": strict,
             "hybrid_only": hybrid_only,
+            "meet": meet,
+            "dht_routers": _as_list(dht_routers),
         }
         self._bridge: Bridge | None = None
         self._node: Node | None = None
         self._work = Work()
         self._attachments: set[Attachment] = set()
+        self._reasons: asyncio.Future[dict[str, str]] | None = None
 
     async def start(self) -> Client:
         """Starts the node. Raises `ValueError` for a wrong setting, and `StartError` for a folder or socket."""
@@ -155,8 +163,25 @@ class Client(AsyncCalls):
             late = UnprovenError("the node did not accept the message in time; see its outbox and status")
             raise coded(late, "not_accepted") from None
         sending = Sending(bridge, node, progress)
-        await sending._wait(deadline)
+        try:
+            await sending._wait(deadline)
+        except UnprovenError as error:
+            if sending.state == "pending" and (reason := await self._reason_for(sending.id)):
+                error.args = (f"{error}: {reason}", *error.args[1:])
+            raise
         return sending
+
+    async def _reason_for(self, id: bytes) -> str | None:
+        """Why a message waits. Sends that end together share one look at the outbox."""
+
+        async def look() -> dict[str, str]:
+            with suppress(ClosedError):
+                return {it["id"]: it["reason"] for it in await self.call({"do": "outbox"})}
+            return {}
+
+        if self._reasons is None or self._reasons.done():
+            self._reasons = asyncio.ensure_future(look())
+        return (await asyncio.shield(self._reasons)).get(id.hex())
 
     async def submit(
         self,
