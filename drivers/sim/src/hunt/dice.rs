@@ -33,6 +33,11 @@ impl Dice {
         Self(Stream::new(seed, "hunt kinds"))
     }
 
+    /// Likewise for whether there is no reachable node.
+    pub(super) fn for_homes(seed: u64) -> Self {
+        Self(Stream::new(seed, "hunt homes"))
+    }
+
     pub(super) fn for_twins(seed: u64) -> Self {
         Self(Stream::new(seed, "hunt twins"))
     }

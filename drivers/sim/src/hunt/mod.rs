@@ -8,6 +8,7 @@ mod dice;
 mod faults;
 mod features;
 mod guests;
+mod homes;
 mod kinds;
 mod network;
 mod town;
@@ -58,6 +59,9 @@ pub(crate) fn draw(mut plan: Plan, seed: u64) -> Plan {
     let mut dice = Dice::new(seed);
     let town_every = plan.hunt.as_ref().map_or(0, |hunt| hunt.town_every);
     let is_town = town_every > 0 && seed.is_multiple_of(town_every.into());
+    if !is_town && homes::is_drawn(&plan, seed) {
+        return homes::draw(plan, seed);
+    }
     network::draw(&mut plan, is_town, &mut dice);
     network::draw_board(&mut plan, &mut Dice::for_board(seed));
     let mut kinds_dice = Dice::for_kinds(seed);

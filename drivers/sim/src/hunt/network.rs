@@ -110,15 +110,21 @@ pub(super) fn draw_board(plan: &mut Plan, dice: &mut Dice) {
     if !dice.one_in(3) {
         return;
     }
-    let mut chance = |all: &[f64]| Chance::from_unit(dice.pick(all));
-    let faults = [0.0, 0.0, 0.1, 0.5];
     let options = plan.engine.get_or_insert_default();
-    options.board.get_or_insert(BoardOptions {
+    options
+        .board
+        .get_or_insert(board(dice, &[0.0, 0.0, 0.1, 0.5]));
+}
+
+/// Each kind of fault has one of these chances.
+pub(super) fn board(dice: &mut Dice, faults: &[f64]) -> BoardOptions {
+    let mut chance = |all: &[f64]| Chance::from_unit(dice.pick(all));
+    BoardOptions {
         share: chance(&[0.5, 1.0, 1.0]),
-        lost: chance(&faults),
-        stale: chance(&faults),
-        forged: chance(&faults),
-    });
+        lost: chance(faults),
+        stale: chance(faults),
+        forged: chance(faults),
+    }
 }
 
 /// Most runs keep the defaults.

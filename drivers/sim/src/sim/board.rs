@@ -1,6 +1,6 @@
 //! A model of the public board on which nodes behind NATs meet. Spec: rendezvous.
 //!
-//! It has no lookups, and its bytes are not counted. But each question and answer passes the node's NAT.
+//! It has only the delays of lookups, and its bytes are not counted. But each question and answer passes the node's NAT.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -17,8 +17,14 @@ use crate::draw::{Chance, Stream, happens};
 use crate::time::{Span, Time};
 
 const RECORD_LIFE: Span = Span::from_secs(2 * 3_600);
-const SHORTEST_DELAY_MS: u64 = 200;
-const LONGEST_DELAY_MS: u64 = 3_000;
+/// The deciles, from the least to the most, in the NAT lab's model of the DHT: of a lookup, and of one query.
+const LOOKUP_MS: [u64; 11] = [
+    1_100, 2_000, 2_400, 2_700, 3_000, 3_200, 3_500, 3_800, 4_300, 5_100, 7_900,
+];
+const QUERY_MS: [u64; 11] = [20, 55, 82, 109, 139, 175, 220, 281, 373, 555, 2_000];
+/// The driver asks a slot's known holders, and looks for them anew after a time that grows fourfold.
+const FIRST_TRUST: Span = Span::from_secs(15);
+const LONGEST_TRUST: Span = Span::from_secs(3_600);
 const PORT: u16 = 6881;
 /// The board's number in the model of paths. No partition names it, so the nodes that one does name are offline.
 const OUTSIDE: u32 = u32::MAX;
@@ -72,6 +78,8 @@ pub(crate) struct Board {
     pub(crate) writes: Option<Vec<Written>>,
     /// Each record with the time of its write. The newest comes last.
     slots: BTreeMap<Slot, Vec<(Time, Vec<u8>)>>,
+    /// When a node has last looked for a slot's holders, and for how long it trusts them.
+    watched: BTreeMap<(u32, Slot), (Time, Span)>,
     draws: Stream,
 }
 
@@ -81,13 +89,26 @@ impl Board {
             options: BoardOptions::default(),
             writes: None,
             slots: BTreeMap::new(),
+            watched: BTreeMap::new(),
             draws: Stream::new(seed, "board"),
         }
     }
 
-    fn delay(&mut self) -> Span {
-        let extra = self.draws.below(LONGEST_DELAY_MS - SHORTEST_DELAY_MS);
-        Span::from_millis(SHORTEST_DELAY_MS + extra)
+    fn delay(&mut self, deciles: &[u64; 11]) -> Span {
+        let at = self.draws.below(10) as usize;
+        Span::from_millis(deciles[at] + self.draws.below(deciles[at + 1] - deciles[at]))
+    }
+
+    /// Whether this read needs a lookup.
+    fn looks_up(&mut self, node: u32, slot: Slot, started_at: Time, now: Time) -> bool {
+        let watched = self.watched.get(&(node, slot));
+        let trust = match watched.filter(|(since, _)| *since >= started_at) {
+            Some((since, trust)) if now.since(*since) < *trust => return false,
+            Some((_, trust)) => Span(4 * trust.0).min(LONGEST_TRUST),
+            None => FIRST_TRUST,
+        };
+        self.watched.insert((node, slot), (now, trust));
+        true
     }
 
     fn write(&mut self, now: Time, slot: Slot, record: Vec<u8>) -> BoardAnswer {
@@ -172,7 +193,12 @@ impl Sim {
             record,
             reached: reached.collect(),
         };
-        let delay = self.board.delay();
+        let started_at = self.host(node).started_at;
+        let looks_up =
+            question.record.is_some() || self.board.looks_up(node, slot, started_at, self.now);
+        let delay = self
+            .board
+            .delay(if looks_up { &LOOKUP_MS } else { &QUERY_MS });
         self.later(delay, node, Job::Board(question));
     }
 

@@ -74,14 +74,20 @@ pub(in crate::scenario) fn check(plan: &Plan) -> Check {
         hybrid(plan, options)?;
     }
     if let Some(options) = &plan.hunt {
-        hunt(&plan.scenario, options)?;
+        let has_board = plan.engine.is_some_and(|it| it.board.is_some());
+        hunt(
+            &plan.scenario,
+            options,
+            has_board && !plan.events.is_empty(),
+        )?;
     }
     twins::check(plan)
 }
 
-fn hunt(scenario: &Scenario, options: &HuntOptions) -> Check {
+/// `may_lack_seeds`: a drawn story of homes has the board in their place.
+fn hunt(scenario: &Scenario, options: &HuntOptions, may_lack_seeds: bool) -> Check {
     ensure(
-        scenario.runs_native_nodes() && scenario.seeds() > 0,
+        scenario.runs_native_nodes() && (scenario.seeds() > 0 || may_lack_seeds),
         "hunt",
         "a hunt needs native nodes that know seed nodes",
         "write `schema = 3`, and no shape",
