@@ -200,7 +200,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .relay(&mut self.cx, copy, bytes, commit.is_some(), trace, hint);
         #[cfg(feature = "open")]
         if HAS_SPARE_LINKS && self.cx.own.has_met_slow_link && step.is_ok() {
-            self.routing.note_tried(dst);
             self.routing
                 .report_slow_hop(&mut self.cx, link, copy.arrival.reference);
         }

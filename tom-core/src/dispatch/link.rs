@@ -190,10 +190,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if first || changes_role {
             self.delivery.retry_stranded(&self.cx, None);
         }
-        #[cfg(feature = "open")]
-        if crate::open::uplink::may_have_carriers(&self.cx) {
-            self.routing.note_heard(&self.cx, at);
-        }
         self.greet(at, &hello, first);
         Ok(None)
     }

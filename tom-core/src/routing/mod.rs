@@ -20,8 +20,6 @@ mod routes;
 mod slow;
 mod standby;
 mod waiting;
-#[cfg(feature = "open")]
-mod whereabouts;
 
 pub(crate) use forward::{Copy, Forward, Return};
 pub(crate) use policy::{Choice, RouteHint, RouteQuery};

@@ -1,7 +1,7 @@
 //! Choosing the next hop: a pure function of what is known. Spec: routing, "Choice".
 
 use super::Router;
-use super::routes::{RANK_FAILED, Route, Source, Via};
+use super::routes::{RANK_FAILED, Source, Via};
 use crate::api::LinkId;
 use crate::bounded::Idx;
 use crate::egress::{Egress, HAS_SPARE_LINKS, Link, LinkRef, relays};
@@ -85,11 +85,11 @@ impl Router<'_> {
         let direct_link = direct.and_then(usable);
         let direct = direct.filter(|_| direct_link.is_some());
         let avoid = |id: LinkId| query.attempt > 0 && query.last == Some(id);
-        let (is_heard, has_left) = route.map_or((false, false), Route::is_heard_or_gone);
         // The direct link gets the first two attempts. After that it alternates with other routes.
-        let is_fresh = query.attempt < 2 || is_heard && query.from.is_some();
-        let due_direct = direct.filter(|direct| is_fresh || !avoid(direct.id));
-        let is_fallback = |link: &Link| has_left || link.is_spare() && !link.is_only_way();
+        let due_direct = direct.filter(|direct| query.attempt < 2 || !avoid(direct.id));
+        let is_fallback = |link: &Link| {
+            link.is_spare() && !link.is_only_way() || route.is_some_and(|it| it.has_left(link))
+        };
         if let Some(direct) = due_direct.filter(|_| !direct_link.is_some_and(is_fallback)) {
             return Ok(direct);
         }

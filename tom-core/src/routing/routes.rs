@@ -1,10 +1,8 @@
 //! What is known about reaching a destination.
 
 use super::Router;
-#[cfg(feature = "open")]
-use super::whereabouts::Whereabouts;
 use crate::api::LinkId;
-use crate::egress::LinkRef;
+use crate::egress::{Link, LinkRef};
 use crate::policy::smooth;
 use crate::time::{Instant, Short, Span};
 use crate::wire::Handle;
@@ -25,23 +23,31 @@ pub(crate) struct Route {
     pub(crate) dst: Handle,
     /// The link to the destination itself.
     pub(crate) direct: Option<LinkRef>,
-    pub(crate) vias: heapless::Vec<Via, VIAS, u8>,
+    /// Whether the last proof has come over another link than that. Spec DEV-27.
     #[cfg(feature = "open")]
-    pub(crate) whereabouts: Option<Whereabouts>,
+    was_proven_elsewhere: bool,
+    pub(crate) vias: heapless::Vec<Via, VIAS, u8>,
     /// The end of the quiet period after a probe found no route.
     pub(crate) quiet_until: Option<Instant>,
 }
 
 impl Route {
-    /// Whether the destination has just been heard over the direct link, and whether it has left that. Spec DEV-27.
+    /// A radio's link to a leaf stays up while that is at another gateway. Spec DEV-27.
     #[inline(always)]
-    pub(super) fn is_heard_or_gone(&self) -> (bool, bool) {
+    #[cfg_attr(
+        not(feature = "open"),
+        expect(
+            unused_variables,
+            clippy::unused_self,
+            reason = "only a gateway has guests"
+        )
+    )]
+    pub(super) fn has_left(&self, direct: &Link) -> bool {
         core::cfg_select! {
-            feature = "open" => (
-                self.whereabouts == Some(Whereabouts::Heard),
-                self.whereabouts == Some(Whereabouts::Elsewhere),
-            ),
-            _ => (false, false),
+            feature = "open" => {
+                self.was_proven_elsewhere && direct.speed.is_some() && !direct.relays && !direct.is_spare()
+            }
+            _ => false,
         }
     }
 }
@@ -93,9 +99,9 @@ impl Router<'_> {
         let route = Route {
             dst,
             direct: None,
-            vias: heapless::Vec::new(),
             #[cfg(feature = "open")]
-            whereabouts: None,
+            was_proven_elsewhere: false,
+            vias: heapless::Vec::new(),
             quiet_until: None,
         };
         let idx = self.routes.insert(route).ok()?;
@@ -124,8 +130,6 @@ impl Router<'_> {
     pub(crate) fn direct_up(&mut self, dst: Handle, link: LinkRef) {
         if let Some(route) = self.route_mut(dst) {
             route.direct = Some(link);
-            #[cfg(feature = "open")]
-            route.whereabouts.take();
             route.quiet_until = None;
         }
     }
@@ -155,8 +159,8 @@ impl Router<'_> {
         };
         route.quiet_until = None;
         #[cfg(feature = "open")]
-        if route.whereabouts.is_some() && route.direct != Some(link) {
-            route.whereabouts = Some(Whereabouts::Elsewhere);
+        {
+            route.was_proven_elsewhere = route.direct.is_some_and(|direct| direct != link);
         }
         if let Some(via) = route.vias.iter_mut().find(|via| via.link.id == link.id) {
             via.source = Source::Proof;

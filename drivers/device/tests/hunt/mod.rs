@@ -30,7 +30,7 @@ fn a_gateway_passes_a_sleepers_nack_after_a_retry_has_gone_elsewhere() {
     Story::tell(1832);
 }
 
-/// DEV-27, SLP-12.
+/// SLP-12.
 #[test]
 fn a_sleeper_gets_its_command_although_another_gateway_has_answered() {
     Story::tell(974);

@@ -204,13 +204,11 @@ impl<const GUESTS: usize> Roster<GUESTS> {
             .links
             .iter()
             .position(|link| link.offer.link == guest.link);
-        let mut offer = known.map_or(Offer::new(guest.link, now), |at| {
-            self.links.remove(at).offer
-        });
-        offer.greet_again();
         let link = GuestLink {
             key: guest.key,
-            offer,
+            offer: known.map_or(Offer::new(guest.link, now), |at| {
+                self.links.remove(at).offer
+            }),
             leaves: false,
             always_listens: guest.habit == Habit::Listens,
         };
