@@ -26,15 +26,15 @@ const STRANGER_HEAD_START: Span = Span::from_millis(50);
 /// The initial cap on waits. It then grows as this fraction of the time since the peer was last seen.
 const SHORT_WAIT: Span = Span::from_secs(5);
 const ABSENCE_DIVISOR: u64 = 8;
-/// The same while a rendezvous looks for friends, which then also lifts the limit of a node that is alone.
+/// The same while a rendezvous looks for friends.
 const RATIONED_DIVISOR: u64 = 2;
 /// The longest wait of a node that has other links.
 pub(super) const LONGEST_WAIT: Span = Span::from_secs(600);
 /// A peer counts as absent after this time.
 const ABSENT_AFTER: Span = Span::from_secs(120);
-/// While a rendezvous looks for friends, a friend gets one dial over all transports, and then they all share one in
+/// While a rendezvous looks for friends, each place of a friend gets one dial over all transports, and then they all share one in
 /// this time.
-const SHARED_FULL_DIAL_EVERY: Span = Span::from_secs(120);
+const SHARED_FULL_DIAL_EVERY: Span = Span::from_secs(240);
 /// All who have been absent for [`LONGEST_WAIT`] share one dial in the first of these times, and one over all
 /// transports in the second.
 const RATIONED_DIAL_EVERY: Span = Span::from_secs(120);
@@ -46,6 +46,8 @@ struct Source {
     peer: Peer,
     backoff: Backoff,
     tries: u32,
+    /// Whether it has ever been dialled, or had a link.
+    is_known: bool,
     /// When the search for it began.
     since: Instant,
     /// When it is next dialled over all transports, once it is absent.
@@ -60,6 +62,7 @@ impl Source {
             peer,
             backoff: Backoff::up_to(LONGEST_WAIT),
             tries: 0,
+            is_known: false,
             since: now,
             next_full: now,
             due: Some(now),
@@ -147,6 +150,14 @@ impl Dials {
         }
     }
 
+    /// A link has ended, so a cheap dial shows whether its peer is still there.
+    pub(super) fn note_unlinked(&mut self, peer: &PublicKey) {
+        let sources = self.sources.iter_mut();
+        for source in sources.filter(|source| source.peer.address == *peer) {
+            source.is_known = true;
+        }
+    }
+
     /// Dials nobody who is known now before this moment.
     pub(super) fn postpone(&mut self, until: Instant) {
         for source in &mut self.sources {
@@ -188,7 +199,7 @@ impl Dials {
         let is_full = if turn.is_some() {
             self.next_rationed = now.plus(RATIONED_DIAL_EVERY);
             now.since(self.last_full) >= RATIONED_FULL_DIAL_EVERY
-        } else if self.is_rationed && wanted == Wanted::Friend && source.tries > 0 {
+        } else if self.is_rationed && wanted == Wanted::Friend && source.is_known {
             source.next_full <= now && now.since(self.last_full) >= SHARED_FULL_DIAL_EVERY
         } else {
             absence < ABSENT_AFTER || source.next_full <= now
@@ -199,6 +210,7 @@ impl Dials {
             self.last_full = now;
         }
         source.due = None;
+        source.is_known = true;
         source.tries = source.tries.saturating_add(1);
         self.under_way += 1;
         if wanted == Wanted::Stranger {
@@ -255,10 +267,10 @@ impl Dials {
         let source = self.sources.iter_mut().find(|source| source.peer == *peer);
         if let Some(source) = source {
             let absence = now.since(source.since).as_millis();
-            let (divisor, longest) = if self.is_rationed {
-                (RATIONED_DIVISOR, longest.max(RATIONED_DIAL_EVERY))
+            let divisor = if self.is_rationed {
+                RATIONED_DIVISOR
             } else {
-                (ABSENCE_DIVISOR, longest)
+                ABSENCE_DIVISOR
             };
             let cap = Span::from_millis(absence / divisor).clamp(SHORT_WAIT, longest);
             source.due = Some(now.plus(source.backoff.next(rng).min(jitter(cap, rng))));

@@ -203,6 +203,7 @@ impl Seeker {
     pub(crate) fn unlinked(&mut self, peer: &PublicKey, now: Instant) {
         if self.circle.unlinked(peer, now) {
             let alone = self.circle.is_alone();
+            self.dials.note_unlinked(peer);
             self.dials
                 .reset_backoff(now, &mut self.rng, |other| alone || other == peer);
             if alone && let Some(until) = self.no_room.note_alone(now, &mut self.rng) {

@@ -9,10 +9,7 @@ use crate::base::Base;
 use crate::contacts::ContactList;
 use crate::links::{Network, Purpose};
 use crate::pacing::Pacing;
-use crate::rendezvous::Rendezvous;
-
-const NO_BOARD: &str = "from another network this invite needs the DHT, which this build lacks; attach to a running \
-                        `tom node --meet`, or join a node that both can reach";
+use crate::rendezvous::{NO_BOARD, Rendezvous};
 use crate::{Invite, Peer};
 
 /// Borrows the parts that treat a chosen peer differently from a stranger. It never drains the core.

@@ -15,7 +15,7 @@ use super::{Action, BoardAnswer, Progress, Slot, Surroundings};
 /// The board forgets a record after about two hours.
 const RENEW_EVERY: Span = Span::from_secs(3_600);
 /// The board may lose a card that it has confirmed. So for a while after news the card is written again, at pauses that
-/// double. All sought peers share the first.
+/// double, or triple if several peers are sought. Those share the first.
 const FIRST_REPEAT: Span = Span::from_secs(15);
 const REPEAT_FOR: Span = Span::from_secs(300);
 const FIRST_RETRY: Span = Span::from_secs(30);
@@ -168,7 +168,7 @@ impl Meeting {
             let wait = if is_silent {
                 pause(quiet, sought)
             } else if quiet < REPEAT_FOR {
-                quiet.max(FIRST_REPEAT.times(sought as u64))
+                (quiet.times(sought.min(2) as u64)).max(FIRST_REPEAT.times(sought as u64))
             } else {
                 RENEW_EVERY
             };

@@ -37,6 +37,8 @@ use task::Task;
 use tickets::{Tickets, push_bounded};
 use whereabouts::Whereabouts;
 
+pub(crate) const NO_BOARD: &str = "from another network the invite needs the DHT, which this build lacks; attach to a \
+                                   running `tom node --meet`, or join a node that both can reach";
 /// Beside those who have knocked lately.
 const MAX_SOUGHT: usize = 64;
 const MAX_WRITTEN_TO: usize = 8;

@@ -38,6 +38,7 @@ impl Progress {
     /// What a message to this peer waits for, as a code and in words.
     pub(crate) const fn explain(self) -> (Code, &'static str) {
         match self {
+            Self::NoBoard if !crate::HAS_RENDEZVOUS => (Code::AwaitsDht, super::NO_BOARD),
             Self::NoBoard => (
                 Code::AwaitsDht,
                 "from another network its recipient's invite needs the DHT, which this node does not use; turn `meet` on, or join a node that both can reach",

@@ -9,7 +9,7 @@ const PATIENCE: Span = Span::from_secs(60);
 const SHORTEST_PAUSE: Span = Span::from_secs(1);
 /// All tasks of one kind share this pace at rest. Many NATs forget a mapping after 30 s.
 const PAUSE_AT_REST: Span = Span::from_secs(20);
-/// Until then, a pause is this fraction of the time without news, or twice that if there are several tasks.
+/// Until then, a pause is this fraction of the time without news, for each of up to four tasks.
 const QUIET_DIVISOR: u64 = 16;
 
 #[derive(Clone, Copy, Debug)]
@@ -64,5 +64,5 @@ impl Task {
 pub(super) fn pause(quiet: Span, count: usize) -> Span {
     let longest = PAUSE_AT_REST.times(count.max(1) as u64);
     let pause = Span::from_millis(quiet.as_millis() / QUIET_DIVISOR);
-    (pause.times(count.clamp(1, 2) as u64)).clamp(SHORTEST_PAUSE, longest)
+    (pause.times(count.clamp(1, 4) as u64)).clamp(SHORTEST_PAUSE, longest)
 }

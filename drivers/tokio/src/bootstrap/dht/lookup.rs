@@ -187,11 +187,11 @@ impl Client {
         known: Option<Item>,
         on_item: impl FnMut(&Item),
     ) -> Option<Found> {
-        let mut lookup = Lookup::new(self, name, known);
+        let mut lookup = Lookup::new(self, name, known.clone());
         lookup.run(on_item).await;
         let holders = Vec::from_iter(lookup.finish().into_iter().map(|(addr, _)| addr));
-        let found = if lookup.item.is_some() { "a" } else { "no" };
-        lookup.log("read", format_args!("{found} record"));
+        let found = if lookup.item == known { "no" } else { "a" };
+        lookup.log("read", format_args!("{found} new record"));
         let item = lookup.item.take();
         (!holders.is_empty()).then_some(Found { holders, item })
     }
