@@ -23,6 +23,8 @@ from ._types import Broadcast, Carrier, Event, Message, Priority, Role, Score, S
 from ._waiting import Stream, arrivals
 
 _PROVEN = ("delivered", "read")
+# The part of a message's id that `Sending.id` and the JSON have in common.
+_REFERENCE_DIGITS = 16
 
 
 def _as_list(texts: str | Iterable[str]) -> list[str]:
@@ -176,12 +178,12 @@ class Client(AsyncCalls):
 
         async def look() -> dict[str, str]:
             with suppress(ClosedError):
-                return {it["id"]: it["reason"] for it in await self.call({"do": "outbox"})}
+                return {it["id"][:_REFERENCE_DIGITS]: it["reason"] for it in await self.call({"do": "outbox"})}
             return {}
 
         if self._reasons is None or self._reasons.done():
             self._reasons = asyncio.ensure_future(look())
-        return (await asyncio.shield(self._reasons)).get(id.hex())
+        return (await asyncio.shield(self._reasons)).get(id.hex()[:_REFERENCE_DIGITS])
 
     async def submit(
         self,
