@@ -122,13 +122,19 @@ replies! {
         #[serde(skip_serializing_if = "Option::is_none")]
         given_up: Option<String>,
     }
-    /// A publication in a topic. Each subscriber keeps it for 90 s.
+    /// A publication in a topic. Each subscriber keeps it for 90 s, or until newer ones need its room.
     Publication {
-        /// The publication's position in the order of arrival at this node. Give it as `after` to get the later ones.
+        /// The publication's position in the order of delivery at this node. Give it as `after` to get the later ones.
         place: u64,
         /// The address that signed the publication.
         publisher: Address,
         /// The publication's bytes.
         hex: Hex,
+        /// How many milliseconds ago it was published. The time on its way is by its publisher's clock, in whole seconds.
+        age_ms: u64,
+        /// Whether a later publication of its publisher has come before it.
+        late: bool,
+        /// How many publications are known to be lost just before it: on their way, or because this reader was too slow.
+        missed: u64,
     }
 }

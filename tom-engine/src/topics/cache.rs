@@ -125,6 +125,9 @@ impl Cache {
                 place: *place,
                 publisher: publication.publisher.into(),
                 hex: Hex(publication.body.into()),
+                age_ms: 0,
+                late: false,
+                missed: 0,
             });
         }
         page

@@ -684,9 +684,12 @@ class PublicationsRequest(_PublicationsRequest, TypedDict, total=False):
     wait: bool  # Whether to wait until there is at least one publication.
 
 class Publication(TypedDict):
-    """A publication in a topic. Each subscriber keeps it for 90 s."""
+    """A publication in a topic. Each subscriber keeps it for 90 s, or until newer ones need its room."""
+    age_ms: int  # How many milliseconds ago it was published. The time on its way is by its publisher's clock, in whole seconds.
     hex: Hex  # The publication's bytes.
-    place: int  # The publication's position in the order of arrival at this node. Give it as `after` to get the later ones.
+    late: bool  # Whether a later publication of its publisher has come before it.
+    missed: int  # How many publications are known to be lost just before it: on their way, or because this reader was too slow.
+    place: int  # The publication's position in the order of delivery at this node. Give it as `after` to get the later ones.
     publisher: Address  # The address that signed the publication.
 
 PublicationsAnswer: TypeAlias = list[Publication]

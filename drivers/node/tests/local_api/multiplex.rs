@@ -22,6 +22,8 @@ fn a_request_that_waits_holds_up_no_other_and_streams_end_with_their_connection(
         caller.ask(json!({ "do": "stream_write", "stream": near, "hex": "01", "tag": 3 }));
     assert_eq!(written, json!({ "tag": 3, "reply": { "ok": true } }));
 
+    let groups = caller.ask(json!({ "do": "groups", "tag": 5 }));
+    assert_eq!(groups, json!({ "tag": 5, "reply": [] }));
     let wrong = caller.ask(json!({ "do": "status", "tag": 4 }));
     assert!(wrong["tag"] == 4 && wrong["input"] == true, "{wrong}");
     let untagged = caller.ask(json!({ "do": "stream_read", "stream": near }));

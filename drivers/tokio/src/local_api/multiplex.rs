@@ -1,4 +1,4 @@
-//! After `multiplex`, one connection carries many calls and streams at once. Each request has a tag, which its answer
+//! After `multiplex`, one connection carries many requests at once. Each request has a tag, which its answer
 //! repeats.
 
 use futures_util::StreamExt;
@@ -75,21 +75,20 @@ async fn carry_out(
 
 fn parse(line: &str, waiting: usize) -> anyhow::Result<Request> {
     let request = Request::parse(line.as_bytes()).map_err(crate::Error::from)?;
-    let is_about_streams = matches!(
+    // These belong to their connection, or the driver adds to their answer.
+    let needs_own_connection = matches!(
         request,
-        Request::Accept(_)
-            | Request::Call(_)
-            | Request::Connect(_)
-            | Request::ReplyTo(_)
-            | Request::StreamClose(_)
-            | Request::StreamRead(_)
-            | Request::StreamWait(_)
-            | Request::StreamWrite(_)
+        Request::Serve(_)
+            | Request::SlowStrangers(_)
+            | Request::Status(_)
+            | Request::Subscribe(_)
+            | Request::Unserve(_)
+            | Request::Unsubscribe(_)
     );
     anyhow::ensure!(
-        is_about_streams,
+        !needs_own_connection,
         WrongInput(
-            "after `multiplex`, a connection takes only calls and streams; open another".into()
+            "after `multiplex`, a connection does not take this request; open another".into()
         )
     );
     anyhow::ensure!(
