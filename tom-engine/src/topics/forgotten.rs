@@ -22,8 +22,7 @@ pub(super) struct Forgotten {
 
 impl Forgotten {
     pub(super) fn note(&mut self, id: ShortId, publisher: PublicKey, expiry: u32) {
-        self.ids.truncate(MAX_IDS - 1);
-        self.ids.push_front(id);
+        self.push_id(id);
         let latest = self.by_publisher.entry(publisher).or_default();
         *latest = expiry.max(*latest);
         if self.by_publisher.len() > MAX_PUBLISHERS {
@@ -31,6 +30,20 @@ impl Forgotten {
             self.of_others = self.of_others.max(oldest.unwrap_or(0));
             self.by_publisher.retain(|_, it| *it > self.of_others);
         }
+    }
+
+    /// Returns whether the id is new.
+    pub(super) fn note_id(&mut self, id: ShortId) -> bool {
+        let is_new = !self.includes(&id);
+        if is_new {
+            self.push_id(id);
+        }
+        is_new
+    }
+
+    fn push_id(&mut self, id: ShortId) {
+        self.ids.truncate(MAX_IDS - 1);
+        self.ids.push_front(id);
     }
 
     pub(super) fn includes(&self, id: &ShortId) -> bool {

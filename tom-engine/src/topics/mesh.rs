@@ -33,7 +33,7 @@ pub(super) struct Peer {
     /// The publications to send to it.
     pub(super) to_send: VecDeque<ShortId>,
     /// Those to name to it in a HAVE.
-    pub(super) to_name: Vec<ShortId>,
+    pub(super) to_name: VecDeque<ShortId>,
     /// Whether this node has asked it. Those who ask take the places of such peers last.
     is_chosen: bool,
     last_heard: Instant,
@@ -67,12 +67,13 @@ impl Subscription {
     }
 
     /// A new peer is eager, and is told of what it may just have missed. Spec TOP-7.
-    fn add_peer(&mut self, now: Instant, key: PublicKey, is_chosen: bool) {
+    fn add_peer(&mut self, cx: &dyn Context, key: PublicKey, is_chosen: bool) {
+        let now = cx.now();
         let peer = Peer {
             is_chosen,
             is_eager: true,
             to_send: VecDeque::new(),
-            to_name: self.cache.own_and_recent(now),
+            to_name: self.cache.replay(now, &cx.address()),
             last_heard: now,
             is_probed: false,
         };
@@ -88,7 +89,7 @@ impl Subscription {
                 self.refer(cx, rng, from);
                 return;
             }
-            self.add_peer(cx.now(), from, false);
+            self.add_peer(cx, from, false);
         }
         let proof = self.topic.proof(&cx.address(), &from);
         self.topic.send(cx, from, &Frame::Welcome(proof));
@@ -137,7 +138,7 @@ impl Subscription {
             self.refer(cx, rng, from);
             return;
         }
-        self.add_peer(now, from, true);
+        self.add_peer(cx, from, true);
         self.search.note_new_peer();
         let excess = self.peers.len().saturating_sub(ENOUGH_PEERS);
         for _ in 0..excess.min(GIVEN_UP_AT_ONCE) {

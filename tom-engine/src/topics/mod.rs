@@ -1,16 +1,18 @@
 //! Publish and subscribe. Only subscribers do the work. Spec: topics.
 //!
 //! This room holds a [`Subscription`] for each topic. A subscription finds a few other subscribers ([`search`]), keeps
-//! them as its peers ([`mesh`]), passes publications along a tree among them ([`tree`]), and keeps each publication
-//! until it expires ([`cache`]).
+//! them as its peers ([`mesh`]), passes publications along a tree among them ([`tree`]), keeps them for a while
+//! ([`cache`]), and puts them in [`order`] for its readers ([`feed`]).
 //!
 //! What must stay true: only a node that has proven that it knows a topic's key becomes a peer; a publication is
 //! checked before it is kept or passed on; and the publications of all topics together stay within one budget.
 
 mod cache;
+mod feed;
 mod forgotten;
 mod lost;
 mod mesh;
+mod order;
 mod refused;
 mod search;
 mod subscription;
@@ -35,10 +37,13 @@ use crate::services::Services;
 use crate::sorted::{SortedMap, sort_by_cached_key};
 use crate::wire::roster::ShortId;
 use crate::wire::topic::Frame;
+use cache::Room;
 use subscription::Subscription;
 use topic::Topic;
 
 const MAX_TOPICS: usize = 64;
+/// All topics together have one publisher for so many bytes of the budget.
+const BYTES_PER_PUBLISHER: usize = 1_024;
 
 /// The rooms that topics use.
 pub(crate) struct Below<'a> {
@@ -84,13 +89,25 @@ impl Topics {
             .min()
     }
 
-    /// What is left of the budget.
-    fn free_bytes(&self) -> usize {
+    fn room(&self) -> Room {
         let subscriptions = self.subscriptions.values();
-        let used = subscriptions
-            .map(|subscription| subscription.cache.used())
-            .sum();
-        self.budget.saturating_sub(used)
+        let publishers = subscriptions.map(|it| it.cache.active_publishers()).sum();
+        Room {
+            budget: self.budget,
+            free_publishers: (self.budget / BYTES_PER_PUBLISHER).saturating_sub(publishers),
+        }
+    }
+
+    /// The largest topic makes room. Spec TOP-9.
+    fn evict_beyond_budget(&mut self) -> Option<()> {
+        loop {
+            let caches = self.subscriptions.values().map(|it| &it.cache);
+            if caches.map(|cache| cache.used()).sum::<usize>() <= self.budget {
+                return Some(());
+            }
+            let caches = self.subscriptions.values_mut().map(|it| &mut it.cache);
+            caches.max_by_key(|cache| cache.used())?.evict()?;
+        }
     }
 
     /// Begins a subscription, or counts one more user of it.
@@ -103,6 +120,7 @@ impl Topics {
         let topic = Topic::from_request(request)?;
         if let Some(subscription) = self.subscriptions.get_mut(&topic.id) {
             subscription.users = subscription.users.saturating_add(1);
+            subscription.cache.note_new_reader();
             return Ok(subscription.describe());
         }
         if self.subscriptions.len() >= MAX_TOPICS {
@@ -154,10 +172,12 @@ impl Topics {
         below: &Below<'_>,
         request: &request::Publish,
     ) -> Result<reply::Subscription, RequestError> {
-        let free_bytes = self.free_bytes();
+        let room = self.room();
         let subscription = wake_requested(&mut self.subscriptions, cx, &request.topic)?;
-        subscription.publish(cx, below, &mut self.rng, request, free_bytes)?;
-        Ok(subscription.describe())
+        subscription.publish(cx, below, &mut self.rng, request, room)?;
+        let description = subscription.describe();
+        self.evict_beyond_budget();
+        Ok(description)
     }
 
     /// Returns `None` if the request waits for a publication. Its reply then comes later.
@@ -168,7 +188,7 @@ impl Topics {
         request: &request::Publications,
     ) -> Result<Option<Vec<reply::Publication>>, RequestError> {
         let subscription = wake_requested(&mut self.subscriptions, cx, &request.topic)?;
-        let page = subscription.cache.page(request.after);
+        let page = subscription.cache.page(cx.now(), request.after);
         if page.is_empty() && request.wait {
             subscription.add_reader(id, request.after)?;
             return Ok(None);
@@ -217,7 +237,7 @@ impl Topics {
             // Malformed, or of a later release. Spec TOP-1.
             return;
         };
-        let free_bytes = self.free_bytes();
+        let room = self.room();
         let Some(subscription) = self.subscriptions.get_mut(&id) else {
             // The subscription has ended since the frame was admitted.
             return;
@@ -239,7 +259,8 @@ impl Topics {
             Frame::Welcome(_) => subscription.on_welcome(cx, &mut self.rng, from),
             Frame::Refer(_, others) => subscription.on_refer(cx.now(), from, others),
             Frame::Publish(publication) => {
-                subscription.on_publish(cx, below, from, &publication, free_bytes)
+                subscription.on_publish(cx, below, from, &publication, room);
+                self.evict_beyond_budget();
             }
             Frame::Have(ids) => subscription.on_have(cx.now(), from, ids),
             Frame::Graft(ids) => subscription.on_graft(from, ids),

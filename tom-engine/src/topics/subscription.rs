@@ -19,7 +19,7 @@ use crate::context::{Alarm, Context};
 use crate::sorted::SortedMap;
 
 /// The most requests that may wait for a publication in one topic.
-const MAX_READERS: usize = 64;
+const MAX_READERS: usize = 1_024;
 /// A subscription runs at least this often, since it takes a new peer every hour. Spec TOP-3.
 const LONGEST_SLEEP: Span = Span::from_secs(3_600);
 
@@ -89,7 +89,7 @@ impl Subscription {
     pub(super) fn run(&mut self, cx: &mut dyn Context, below: &mut Below<'_>) {
         self.alarm.at = cx.now().plus(LONGEST_SLEEP);
         self.keep_mesh(cx, below);
-        self.cache.expire(cx.now(), &mut self.alarm);
+        self.cache.run(cx.now(), &mut self.alarm);
         self.keep_tree(cx);
         self.answer_readers(cx);
     }
@@ -108,7 +108,7 @@ impl Subscription {
 
     fn answer_readers(&mut self, cx: &mut dyn Context) {
         for reader in core::mem::take(&mut self.readers) {
-            let page = self.cache.page(reader.after);
+            let page = self.cache.page(cx.now(), reader.after);
             if page.is_empty() {
                 self.readers.push(reader);
             } else {

@@ -12,20 +12,19 @@ use tom_core::identity::{PublicKey, Signature};
 use tom_core::time::{Instant, Span};
 
 use super::Below;
-use super::cache::NoRoom;
+use super::cache::{LIFE_SECS, MAX_REPLAY, NoRoom, Room, cost_of};
 use super::forgotten::Forgotten;
+use super::order::Number;
 use super::subscription::Subscription;
 use crate::api::{Code, Event, Hex, RequestError, request};
 use crate::context::Context;
 use crate::guard::Door;
-use crate::sorted::SortedMap;
+use crate::sorted::{SortedMap, sort_by_key};
 use crate::wire::group::{MAX_BODY, MAX_ITEMS};
 use crate::wire::roster::ShortId;
 use crate::wire::topic::{Frame, LABEL, Publication};
 use crate::wire::{Hash, SIGNATURE_LEN, prefix};
 
-/// A publication expires this many seconds after it was made.
-const LIFE_SECS: u64 = 90;
 /// Ids are gathered for this long, so that one HAVE names several. Spec TOP-7 allows 200 ms.
 const NAME_AFTER: Span = Span::from_millis(100);
 /// A publication that was named gets this long to come, before each GRAFT. Spec TOP-8.
@@ -33,9 +32,11 @@ const GRAFT_AFTER: Span = Span::from_millis(300);
 /// Publications that have found no room to be sent are tried again after this long, if no round comes earlier.
 const RETRY_AFTER: Span = Span::from_millis(100);
 /// The most publications that one peer has named and that are awaited.
-const MAX_AWAITED: usize = 512;
+const MAX_AWAITED: usize = 2 * MAX_REPLAY;
 /// A node publishes no more while this many wait to be sent to each of its eager peers.
 const MAX_BACKLOG: usize = 64;
+/// Or while they take this part of the budget, since they must not be evicted before they have left.
+const BACKLOG_PART: usize = 8;
 const REPORT_PAUSE: Span = Span::from_secs(60);
 
 /// A publication that has been named, but has not come.
@@ -45,11 +46,16 @@ struct Awaited {
     named_by: VecDeque<PublicKey>,
     /// When to ask the first of them.
     graft_at: Instant,
+    /// Its number in the order of naming.
+    named: u64,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Tree {
     awaited: SortedMap<ShortId, Awaited>,
+    named: u64,
+    /// That of this node's last publication.
+    last_own: Option<Number>,
     /// When the next HAVEs are due.
     name_at: Option<Instant>,
     /// No publisher is reported as shut earlier.
@@ -97,19 +103,20 @@ impl Subscription {
     /// Signs a publication of this node, and spreads it.
     pub(super) fn publish(
         &mut self,
-        cx: &dyn Context,
+        cx: &mut dyn Context,
         below: &Below<'_>,
         rng: &mut Drbg,
         request: &request::Publish,
-        free_bytes: usize,
+        room: Room,
     ) -> Result<(), RequestError> {
         let own = cx.address();
         let expiry =
             u32::try_from(cx.time().as_secs() + LIFE_SECS).map_err(|_| Refusal::NoClock)?;
+        let number = Number::after(self.tree.last_own, rng);
         let mut publication = Publication {
             signature: [0; SIGNATURE_LEN],
             publisher: own,
-            nonce: rng.array(),
+            nonce: number.to_nonce(),
             expiry,
             grant: request.grant.as_ref().map_or(&[], |Hex(grant)| grant),
             body: &request.hex.0,
@@ -126,13 +133,17 @@ impl Subscription {
                 "a topic with an owner needs that one's valid grant to publish, and any other takes none",
             ));
         }
-        if self.is_backlogged() {
+        let backlog = self.backlog();
+        let backlog_bytes = backlog * cost_of(publication.body.len());
+        if backlog >= MAX_BACKLOG || backlog_bytes > room.budget / BACKLOG_PART {
             return Err(Refusal::Backpressure.into());
         }
         let hash = publication.hash(&self.topic.key);
         publication.signature = cx.keys().sign(&signed_text(&hash)).0;
-        self.spread(cx, prefix(&hash), &publication, own, free_bytes)
-            .map_err(|NoRoom| Refusal::Backpressure.into())
+        self.spread(cx, prefix(&hash), &publication, own, room)
+            .map_err(|NoRoom| Refusal::Backpressure)?;
+        self.tree.last_own = Some(number);
+        Ok(())
     }
 
     /// Whether its publisher may publish in this topic. Spec TOP-6.
@@ -149,23 +160,25 @@ impl Subscription {
         below.guard(cx).lets_in(&publication.publisher, door)
     }
 
-    /// Whether even the fastest eager peer is far behind. A single slow one does not hold up the publisher.
-    fn is_backlogged(&self) -> bool {
+    /// How far the fastest eager peer is behind, or else the fastest lazy one. A single slow peer does not hold up the
+    /// publisher.
+    fn backlog(&self) -> usize {
         let eager_peers = self.peers.values().filter(|peer| peer.is_eager);
-        let shortest_backlog = eager_peers.map(|peer| peer.to_send.len()).min();
-        shortest_backlog.is_some_and(|backlog| backlog >= MAX_BACKLOG)
+        let unsent = eager_peers.map(|peer| peer.to_send.len()).min();
+        let unnamed = self.peers.values().map(|peer| peer.to_name.len()).min();
+        unsent.or(unnamed).unwrap_or(0)
     }
 
     /// Keeps a new publication, and queues it for the peers that may lack it. Spec TOP-7.
     fn spread(
         &mut self,
-        cx: &dyn Context,
+        cx: &mut dyn Context,
         id: ShortId,
         publication: &Publication<'_>,
         source: PublicKey,
-        free_bytes: usize,
+        room: Room,
     ) -> Result<(), NoRoom> {
-        self.cache.insert(cx, id, publication, source, free_bytes)?;
+        self.cache.insert(cx, id, publication, source, room)?;
         let named_by = match self.tree.awaited.remove(&id) {
             Some(awaited) => awaited.named_by,
             None => VecDeque::new(),
@@ -178,7 +191,7 @@ impl Subscription {
             if peer.is_eager {
                 peer.to_send.push_back(id);
             } else {
-                peer.to_name.push(id);
+                peer.to_name.push_back(id);
             }
         }
         Ok(())
@@ -191,7 +204,7 @@ impl Subscription {
         below: &Below<'_>,
         from: PublicKey,
         publication: &Publication<'_>,
-        free_bytes: usize,
+        room: Room,
     ) {
         self.tree.copies += 1;
         let hash = publication.hash(&self.topic.key);
@@ -200,15 +213,18 @@ impl Subscription {
             self.prune(cx, from);
             return;
         }
-        let is_valid =
-            is_fresh(cx, &id, publication, &self.cache.forgotten) && is_signed(publication, &hash);
+        let is_valid = !self.cache.may_have_evicted(publication)
+            && is_fresh(cx, &id, publication, &self.cache.forgotten)
+            && is_signed(publication, &hash);
         if !is_valid {
             return;
         }
         if !self.is_allowed(cx, below, publication) {
             self.report_if_shut(cx, below, publication);
-        } else if self.spread(cx, id, publication, from, free_bytes).is_ok() {
+        } else if self.spread(cx, id, publication, from, room).is_ok() {
             self.tree.received += 1;
+        } else {
+            self.cache.note_refused(id, publication);
         }
     }
 
@@ -261,9 +277,11 @@ impl Subscription {
         let room = MAX_AWAITED.saturating_sub(named_before.count());
         let lacking = ids.iter().filter(|id| !self.cache.has(id));
         for id in lacking.take(room) {
+            self.tree.named += 1;
             let awaited = self.tree.awaited.entry(*id).or_insert(Awaited {
                 named_by: VecDeque::new(),
                 graft_at: now.plus(GRAFT_AFTER),
+                named: self.tree.named,
             });
             if !awaited.named_by.contains(&from) {
                 awaited.named_by.push_back(from);
@@ -293,7 +311,7 @@ impl Subscription {
     /// Asks for each publication that is overdue, from the next peer that has named it. Spec TOP-8.
     fn graft_overdue(&mut self, cx: &mut dyn Context) {
         let now = cx.now();
-        let mut wanted_from = SortedMap::<PublicKey, Vec<ShortId>>::new();
+        let mut wanted_from = SortedMap::<PublicKey, Vec<(u64, ShortId)>>::new();
         self.tree.awaited.retain(|id, awaited| {
             // One that was dropped or blocked since must not cost a turn.
             awaited
@@ -302,7 +320,10 @@ impl Subscription {
             if awaited.graft_at <= now
                 && let Some(peer) = awaited.named_by.pop_front()
             {
-                wanted_from.entry(peer).or_default().push(*id);
+                wanted_from
+                    .entry(peer)
+                    .or_default()
+                    .push((awaited.named, *id));
                 awaited.graft_at = now.plus(GRAFT_AFTER);
             }
             !awaited.named_by.is_empty()
@@ -310,11 +331,13 @@ impl Subscription {
         for awaited in self.tree.awaited.values() {
             self.alarm.ring_by(awaited.graft_at);
         }
-        for (key, wanted) in wanted_from {
+        for (key, mut wanted) in wanted_from {
             let Some(peer) = self.peers.get_mut(&key) else {
                 continue;
             };
             peer.is_eager = true;
+            sort_by_key(&mut wanted, |(named, _)| *named);
+            let wanted: Vec<ShortId> = wanted.into_iter().map(|(_, id)| id).collect();
             for ids in wanted.chunks(MAX_ITEMS) {
                 self.topic.send(cx, key, &Frame::Graft(ids));
             }
@@ -326,8 +349,12 @@ impl Subscription {
         let now = cx.now();
         let is_time_to_name = self.run_naming_timer(now);
         for (key, peer) in self.peers.iter_mut() {
-            // Some may have expired while they waited.
-            peer.to_send.retain(|id| self.cache.has(id));
+            // Some may have left the cache while they waited.
+            for queue in [&mut peer.to_send, &mut peer.to_name] {
+                if queue.len() > 2 * self.cache.len() {
+                    queue.retain(|id| self.cache.has(id));
+                }
+            }
             while cx.live().has_loose_room(key)
                 && cx.live().has_bulk_room(now)
                 && let Some(id) = peer.to_send.pop_front()
@@ -337,12 +364,17 @@ impl Subscription {
                 }
             }
             if is_time_to_name {
-                let to_name = core::mem::take(&mut peer.to_name);
+                // More frames at once would push each other out.
+                let count = peer.to_name.len().min(MAX_REPLAY);
+                let due = peer.to_name.drain(..count);
+                let to_name: Vec<ShortId> = due.filter(|id| self.cache.has(id)).collect();
                 for ids in to_name.chunks(MAX_ITEMS) {
                     self.topic.send(cx, *key, &Frame::Have(ids));
                 }
             }
         }
+        // Some may be left to name.
+        self.run_naming_timer(now);
         self.tree.waits_for_room = self.peers.values().any(|peer| !peer.to_send.is_empty());
         if self.tree.waits_for_room {
             self.alarm.ring_by(now.plus(RETRY_AFTER));

@@ -18,13 +18,28 @@ pub(super) const NAME: &str = "topic";
 struct Publication {
     publisher: u32,
     at: Time,
+    /// Its publisher's subscription.
+    subscription: usize,
     /// When each subscriber of that time has read it.
     read: BTreeMap<u32, Option<Time>>,
+}
+
+/// What a node has read since it has subscribed.
+#[derive(Default)]
+struct Reading {
+    /// It differs for each subscription of any node.
+    subscription: usize,
+    /// The newest publication of each publisher.
+    newest: BTreeMap<u32, usize>,
+    skipped: u64,
+    reported_missed: u64,
 }
 
 #[derive(Default)]
 pub(super) struct Topic {
     id: Vec<u8>,
+    readings: BTreeMap<u32, Reading>,
+    subscriptions: usize,
     subscribers: BTreeSet<u32>,
     publications: Vec<Publication>,
 }
@@ -45,6 +60,41 @@ impl Topic {
             let readers = it.read.iter().filter(|(_, read)| read.is_some());
             readers.map(|(reader, _)| (it.at, it.publisher, *reader))
         })
+    }
+
+    /// Nothing older follows without a mark, and what is skipped is reported. Spec TOP-15, TOP-16.
+    fn check_order(
+        &mut self,
+        node: u32,
+        number: usize,
+        got: &reply::Publication,
+    ) -> Result<(), String> {
+        let made = self.publications.get(number);
+        let (Some(made), Some(reading)) = (made, self.readings.get_mut(&node)) else {
+            return Ok(());
+        };
+        reading.reported_missed += got.missed;
+        if got.late {
+            return Ok(());
+        }
+        let Some(newest) = reading.newest.insert(made.publisher, number) else {
+            return Ok(());
+        };
+        let Some([earlier, between @ ..]) = self.publications.get(newest..number) else {
+            return Err(format!(
+                "publication {number} follows {newest}, and is not called late"
+            ));
+        };
+        if earlier.subscription == made.subscription {
+            let skipped = between.iter().filter(|it| it.publisher == made.publisher);
+            reading.skipped += skipped.count() as u64;
+        }
+        if reading.skipped > reading.reported_missed {
+            return Err(format!(
+                "a loss before publication {number} is not reported"
+            ));
+        }
+        Ok(())
     }
 
     pub(super) fn has_read(&self, number: usize, node: u32) -> bool {
@@ -71,6 +121,12 @@ impl Player {
         let subscription = self.query(node, request::Subscribe::new(name))?;
         self.topic.id = subscription.topic.0;
         self.topic.subscribers.insert(node);
+        self.topic.subscriptions += 1;
+        let reading = Reading {
+            subscription: self.topic.subscriptions,
+            ..Reading::default()
+        };
+        self.topic.readings.insert(node, reading);
         self.faults.note_change(self.sim.now(), node);
         self.on_publications(node, &[])
     }
@@ -103,7 +159,9 @@ impl Player {
                 self.expect(subject, publisher, *subscriber);
             }
         }
+        let reading = self.topic.readings.get(&publisher);
         self.topic.publications.push(Publication {
+            subscription: reading.map_or(0, |it| it.subscription),
             publisher,
             at: self.sim.now(),
             read,
@@ -118,6 +176,8 @@ impl Player {
                 .0
                 .first_chunk()
                 .map_or(usize::MAX, |head| usize::from_le_bytes(*head));
+            let order = self.topic.check_order(node, number, got);
+            scene!(self).check(node, order.map_err(|what| (Invariant::Converges, what)));
             let publisher = self
                 .topic
                 .publications

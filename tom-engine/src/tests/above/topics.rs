@@ -32,6 +32,23 @@ impl Net {
             .collect()
     }
 
+    /// None may be late or missed.
+    fn read_all(&mut self, number: u8, topic: &Hex, after: &mut u64) -> Vec<String> {
+        let mut texts = Vec::new();
+        loop {
+            let request = request::Publications::new(topic.clone()).after(*after);
+            let page = reply_of!(Publications, self.call(number, request));
+            if page.is_empty() {
+                return texts;
+            }
+            for publication in page {
+                assert!(!publication.late && publication.missed == 0);
+                *after = publication.place;
+                texts.push(String::from_utf8(publication.hex.0).unwrap());
+            }
+        }
+    }
+
     fn subscription(&mut self, number: u8) -> reply::Subscription {
         reply_of!(
             Subscriptions,
@@ -120,23 +137,48 @@ fn a_subscriber_takes_twelve_peers_and_refers_the_rest() {
     (10..40).for_each(|number| assert_eq!(net.heard(number, &topic), ["all"]));
 }
 
+/// TOP-7, TOP-15.
 #[test]
-fn a_busy_publisher_has_a_share_of_the_room_and_topics_have_a_limit() {
+fn a_new_subscriber_gets_the_replay_first_and_in_order() {
+    for count in [10, 700] {
+        let mut net = ring();
+        let topic = net.subscribe([1], &news());
+        let publish =
+            |value: usize| request::Publish::new(topic.clone(), Hex(value.to_string().into()));
+        (0..count).for_each(|value| net.ok(1, publish(value)));
+        net.ok(6, news());
+        while net.subscription(1).peers == 0 {
+            net.run_while(Span::from_millis(10), |_| true);
+        }
+        net.ok(1, publish(count));
+        net.run(20);
+        let replayed = count.saturating_sub(512)..=count;
+        let expected: Vec<_> = replayed.map(|value| value.to_string()).collect();
+        assert_eq!(net.read_all(6, &topic, &mut 0), expected);
+    }
+}
+
+/// TOP-9.
+#[test]
+fn a_prompt_reader_gets_more_than_the_cache_holds() {
     let mut net = ring();
-    let topic = net.subscribe(1..=3, &news());
-    let is_refused = |net: &mut Net| {
-        net.run_while(Span::from_millis(100), |_| true);
-        net.call(
+    let topic = net.subscribe(1..=2, &news());
+    let (mut after, mut count) = (0, 0);
+    for _ in 0..600 {
+        net.ok(
             1,
             request::Publish::new(topic.clone(), Hex(vec![b'x'; 16_384])),
-        )
-        .is_err()
-    };
-    assert!((230..260).contains(&(0..300).position(|_| is_refused(&mut net)).unwrap()));
-    net.run(5);
-    let before = net.subscription(3).received;
-    net.publish(2, &topic, "quiet");
-    assert_eq!(net.subscription(3).received, before + 1);
+        );
+        net.run_while(Span::from_millis(50), |_| true);
+        count += net.read_all(2, &topic, &mut after).len();
+    }
+    net.run(1);
+    assert_eq!(count + net.read_all(2, &topic, &mut after).len(), 600);
+}
+
+#[test]
+fn a_node_has_at_most_64_topics() {
+    let mut net = ring();
     (0..64).for_each(|number| net.ok(6, request::Subscribe::new(format!("topic-{number}"))));
     net.refuses(6, news(), "unsubscribe");
 }

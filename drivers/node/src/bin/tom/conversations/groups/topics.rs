@@ -199,6 +199,13 @@ async fn tell_if_alone(common: &Common, topic: &Hex) -> anyhow::Result<()> {
     Ok(())
 }
 
+fn tell_if_missed(count: u64) {
+    if count > 0 {
+        let text = format!("publications are missing here: {count}");
+        say::note(json!({ "missed": count }), &text);
+    }
+}
+
 /// Subscribes again after each restart of the node.
 async fn print_all(
     common: &Common,
@@ -222,7 +229,9 @@ async fn print_all(
                 say::write(people.json_about(&publication.publisher, &publication.json))?;
             } else {
                 let publisher = people.full_name(&publication.publisher.to_string());
-                say::write(shown(&publisher, &publication.hex))?;
+                tell_if_missed(publication.missed);
+                let head = format!("{publisher}{}", say::lateness(publication.late));
+                say::write(shown(&head, &publication.hex))?;
             }
         }
     }

@@ -65,7 +65,7 @@ pub(super) struct ReadTopic {
 
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Heard {
-    /// At most 20, in the order of arrival.
+    /// At most 20. Those of one publisher are in order, unless they are late.
     publications: Vec<Publication>,
 }
 
@@ -79,6 +79,12 @@ struct Publication {
     untrusted_hex: Option<String>,
     /// How many bytes are left out at its end, for lack of room.
     omitted_bytes: Option<usize>,
+    /// How many seconds ago it was published.
+    age_s: u64,
+    /// Whether a later one of its publisher has come before it.
+    late: bool,
+    /// How many publications are known to be lost just before it.
+    missed: u64,
 }
 
 impl Tool for ReadTopic {
@@ -100,6 +106,9 @@ impl Tool for ReadTopic {
                 untrusted_text: excerpt.text,
                 untrusted_hex: excerpt.hex,
                 omitted_bytes: excerpt.omitted_bytes,
+                age_s: publication.age_ms / 1_000,
+                late: publication.late,
+                missed: publication.missed,
             }
         });
         Ok(Heard {

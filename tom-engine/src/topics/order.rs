@@ -1,0 +1,203 @@
+//! Puts one publisher's publications in order, and counts those that are lost. Spec TOP-14, TOP-15.
+//!
+//! It is a reorder buffer like RTP's: a publication waits for those with lower numbers, but only for a while.
+
+use tom_core::entropy::Drbg;
+use tom_core::time::{Instant, Span};
+
+use super::feed::Feed;
+use crate::sorted::SortedMap;
+use crate::wire::roster::ShortId;
+
+/// The start of a nonce that has a number.
+const MARK: [u8; 2] = *b"#n";
+const MAX_COUNT: u32 = (1 << 24) - 1;
+/// A peer's core repeats a frame for this long.
+const GAP_WAIT: Span = Span::from_secs(5);
+/// A replay takes a HAVE, the graft wait, and a GRAFT with its answer.
+const REPLAY_WAIT: Span = Span::from_secs(1);
+
+type Run = [u8; 3];
+
+/// The position of a publication among those of its publisher.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Number {
+    run: Run,
+    count: u32,
+}
+
+impl Number {
+    pub(super) fn after(last: Option<Self>, rng: &mut Drbg) -> Self {
+        match last {
+            Some(Self { run, count }) if count < MAX_COUNT => Self {
+                run,
+                count: count + 1,
+            },
+            _ => Self {
+                run: rng.array(),
+                count: 0,
+            },
+        }
+    }
+
+    pub(super) const fn to_nonce(self) -> [u8; 8] {
+        let ([a, b], [c, d, e], [f, g, h, _]) = (MARK, self.run, self.count.to_le_bytes());
+        [a, b, c, d, e, f, g, h]
+    }
+
+    /// Up to release 0.6, a nonce is random.
+    pub(super) fn from_nonce([a, b, c, d, e, f, g, h]: [u8; 8]) -> Option<Self> {
+        ([a, b] == MARK).then_some(Self {
+            run: [c, d, e],
+            count: u32::from_le_bytes([f, g, h, 0]),
+        })
+    }
+}
+
+/// What says when a publication was made.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Stamp {
+    pub(super) number: Option<Number>,
+    pub(super) expiry: u32,
+}
+
+#[derive(Debug)]
+struct Held {
+    id: ShortId,
+    since: Instant,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Sequence {
+    run: Option<Run>,
+    earlier_run: Option<Run>,
+    /// The count that is due. It is unknown until the first of a new publisher has been released.
+    next: Option<u32>,
+    held: SortedMap<u32, Held>,
+    /// When the last one came that was due. While a gap closes, the wait begins anew.
+    advanced: Instant,
+    latest_expiry: u32,
+    /// Those with a lower count, and those of other runs up to this expiry, may have been evicted.
+    evicted_below: u32,
+    evicted_expiry: u32,
+}
+
+impl Sequence {
+    /// Releases a new publication to the feed, or holds it back. Waits count from `since`.
+    pub(super) fn take(&mut self, id: ShortId, stamp: Stamp, since: Instant, feed: &mut Feed) {
+        let is_older = stamp.expiry < self.latest_expiry;
+        let is_newer = stamp.expiry > self.latest_expiry;
+        self.latest_expiry = self.latest_expiry.max(stamp.expiry);
+        let Some(Number { run, count }) = stamp.number else {
+            self.release_through(MAX_COUNT, feed);
+            return feed.push(id, is_older);
+        };
+        if self.run != Some(run) {
+            if is_older || !is_newer && count > 0 {
+                return feed.push(id, true);
+            }
+            self.begin(run, feed);
+        }
+        if self.next.is_some_and(|next| count < next) || self.held.contains_key(&count) {
+            return feed.push(id, true);
+        }
+        self.held.insert(count, Held { id, since });
+        if count == self.next.unwrap_or(0) {
+            self.advanced = since;
+            self.release_first(feed);
+        }
+    }
+
+    fn begin(&mut self, run: Run, feed: &mut Feed) {
+        self.release_through(MAX_COUNT, feed);
+        // If this node has heard the run before it, all of a new one is due.
+        let is_new = self.earlier_run != Some(run);
+        self.next = (self.run.is_some() && is_new).then_some(0);
+        self.earlier_run = self.run.replace(run);
+        self.evicted_below = 0;
+    }
+
+    pub(super) const fn held(&self) -> usize {
+        self.held.len()
+    }
+
+    /// When the first gap is given up.
+    pub(super) fn deadline(&self) -> Option<Instant> {
+        let first = self.held.values().next()?;
+        let wait = self.next.map_or(REPLAY_WAIT, |_| GAP_WAIT);
+        Some(first.since.max(self.advanced).plus(wait))
+    }
+
+    /// Releases the lowest and those that follow it without a gap. What is missing before it counts as lost.
+    pub(super) fn release_first(&mut self, feed: &mut Feed) {
+        while let Some((count, held)) = self.held.pop_first() {
+            feed.skip(self.next.map_or(0, |next| count - next));
+            feed.push(held.id, false);
+            self.next = Some(count + 1);
+            if !self.held.contains_key(&(count + 1)) {
+                return;
+            }
+        }
+    }
+
+    fn release_through(&mut self, count: u32, feed: &mut Feed) {
+        while self.held.keys().next().is_some_and(|first| *first <= count) {
+            self.release_first(feed);
+        }
+    }
+
+    fn count_in_run(&self, stamp: Stamp) -> Option<u32> {
+        let number = stamp.number?;
+        (self.run == Some(number.run)).then_some(number.count)
+    }
+
+    /// A publication leaves the cache, so it cannot be held back any longer.
+    pub(super) fn forget(&mut self, stamp: Stamp, feed: &mut Feed) {
+        if let Some(count) = self.count_in_run(stamp) {
+            self.release_through(count, feed);
+        }
+    }
+
+    /// It has left the cache before its expiry, and must not be taken a second time. Spec TOP-9.
+    pub(super) fn note_evicted(&mut self, stamp: Stamp) {
+        self.evicted_expiry = self.evicted_expiry.max(stamp.expiry);
+        if let Some(count) = self.count_in_run(stamp) {
+            self.evicted_below = self.evicted_below.max(count + 1);
+        }
+    }
+
+    pub(super) fn may_have_evicted(&self, stamp: Stamp) -> bool {
+        match self.count_in_run(stamp) {
+            Some(count) => count < self.evicted_below,
+            None => stamp.expiry <= self.evicted_expiry,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::rng;
+
+    #[test]
+    fn the_example_of_the_specification_is_written_and_read() {
+        let nonce = [0x23, 0x6e, 0xa1, 0xb2, 0xc3, 0x02, 0x01, 0x00];
+        let number = Number {
+            run: [0xa1, 0xb2, 0xc3],
+            count: 258,
+        };
+        assert_eq!(number.to_nonce(), nonce);
+        assert_eq!(Number::from_nonce(nonce), Some(number));
+        assert_eq!(Number::from_nonce([7; 8]), None);
+    }
+
+    #[test]
+    fn a_new_run_follows_the_highest_count() {
+        let last = Number {
+            run: [1; 3],
+            count: MAX_COUNT,
+        };
+        let next = Number::after(Some(last), &mut rng());
+        assert!(next.count == 0 && next.run != last.run);
+    }
+}
