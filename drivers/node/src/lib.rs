@@ -163,18 +163,21 @@
 //!
 //! ```no_run
 //! # async fn example(ann: tom::Client, ben: tom::Client) -> Result<(), tom::Error> {
-//! use tom::api::request::{GetFile, SendFile};
-//! use tom::api::{Event, TransferState};
+//! use tom::api::TransferState;
+//! use tom::api::request::{GetFile, Offers, SendFile, TransferStatus};
 //!
-//! let mut events = ben.api_events();
-//! ann.request(SendFile::new(ben.address().into(), "/home/ann/photos".into())).await?;
-//! while let Some(event) = events.next().await {
-//!     if let Event::Transfer { id, peer, state: TransferState::Offered, .. } = event
-//!         && peer.0 == ann.address()
-//!     {
-//!         ben.request(GetFile::new(id, "/home/ben/downloads".into())).await?;
+//! // With `wait_ms`, it waits for room among the transfers under way.
+//! let send = SendFile::new(ben.address().into(), "/home/ann/photos".into());
+//! let sent = ann.request(send.wait_ms(60_000)).await?;
+//!
+//! for offer in ben.request(Offers::new().wait(true)).await? {
+//!     if offer.peer.0 == ann.address() {
+//!         ben.request(GetFile::new(offer.id, "/home/ben/downloads".into())).await?;
 //!     }
 //! }
+//!
+//! let ended = ann.request(TransferStatus::new(sent.id).wait(true)).await?;
+//! assert_eq!(ended.state, TransferState::Done);
 //! # Ok(()) }
 //! ```
 //!

@@ -78,6 +78,8 @@ impl Request {
             | Self::Find(_)
             | Self::Grants(_)
             | Self::Transfers(_)
+            | Self::TransferStatus(_)
+            | Self::Offers(_)
             | Self::Groups(_)
             | Self::Members(_)
             | Self::Posts(_)

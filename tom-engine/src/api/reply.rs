@@ -95,9 +95,9 @@ any_reply! {
     [skip] Granted(Granted),
     /// The reply to `grants`.
     [skip] Grants(Vec<Granted>),
-    /// The reply to `send_file`, `get_file`, `fetch_file` and `cancel_transfer`.
+    /// The reply to `send_file`, `get_file`, `fetch_file`, `cancel_transfer` and `transfer_status`.
     [skip] Transfer(Transfer, in Box),
-    /// The reply to `transfers`.
+    /// The reply to `transfers` and `offers`.
     [skip] Transfers(Vec<Transfer>),
     /// The reply to `create_group` and `accept_invitation`.
     [skip] Group(Group, in Box),

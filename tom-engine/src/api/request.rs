@@ -291,6 +291,7 @@ requests! {
         path: String,
         [/** Leave out what cannot be sent, such as links inside the folder, instead of failing. */ skip_unsendable: bool],
         [/** How many paths follow that are sent together with this one. They are offered in that order, and the recipient learns to expect them. */ more: u32],
+        [/** For how many milliseconds to wait if too many transfers are being read or under way. Paths that wait for one recipient are taken in order. Default: 0. */ wait_ms: u32],
         ..invites
     }
     /// Accepts an offered file or folder, or resumes a failed transfer. It never overwrites anything.
@@ -300,14 +301,26 @@ requests! {
         /// The absolute path of the existing folder to write into.
         into: String,
         [/** Choose another name where one is taken or the disk cannot hold it, instead of failing. */ rename: bool],
+        [/** For how many milliseconds to wait if too many transfers are under way. Default: 0. */ wait_ms: u32],
     }
     /// Declines an offered file, or cancels a transfer.
     [skip] "cancel_transfer" CancelTransfer -> reply::Transfer {
         /// The transfer's id.
         transfer: Hex,
     }
-    /// Lists offers and transfers of files, beginning with the one that has been idle longest.
+    /// Lists offers and transfers of files, oldest first. Of those that have ended, it has only the last 256.
     [skip] "transfers" Transfers -> Vec<reply::Transfer> {}
+    /// Returns one transfer, also if `transfers` no longer lists it. The node keeps the last 16,384 outcomes for a day.
+    [skip] "transfer_status" TransferStatus -> reply::Transfer {
+        /// The transfer's id.
+        transfer: Hex,
+        [/** Whether to wait until it is done, has failed or is cancelled. */ wait: bool],
+    }
+    /// Lists the offers of files that this node has not answered, oldest first.
+    [skip] "offers" Offers -> Vec<reply::Transfer> {
+        [/** The ids in the previous reply. */ known: Vec<Hex>],
+        [/** Whether to wait, if the offers are exactly those in `known`, until an incoming transfer is new or has changed. */ wait: bool],
+    }
     /// Creates a group that this node owns.
     [skip] "create_group" CreateGroup -> reply::Group {
         /// The group's name, of at most 64 bytes.

@@ -14,6 +14,7 @@ use super::Engine;
 use super::declines::Declines;
 use crate::HAS_STREAMS;
 use crate::api::{Code, Reply, Request, RequestError, RequestId, reply};
+use crate::files::Start;
 use crate::kinds::Promise;
 use crate::messenger::{Submission, submitted};
 use crate::safety_number;
@@ -27,6 +28,13 @@ enum Handled {
 
 impl Handled {
     const OK: Self = Self::Now(Reply::OK);
+
+    fn transfer(transfer: Option<reply::Transfer>) -> Self {
+        match transfer {
+            Some(transfer) => Self::Now(Reply::Transfer(Box::new(transfer))),
+            None => Self::Later,
+        }
+    }
 }
 
 impl<K: Keys> Engine<K> {
@@ -366,19 +374,27 @@ impl<K: Keys> Engine<K> {
             }
 
             // Files.
-            Request::SendFile(request) => match rooms.transfers.send(messenger, id, &request)? {
-                Some(transfer) => Now(Reply::Transfer(Box::new(transfer))),
-                None => Later,
-            },
-            Request::GetFile(request) => {
-                let transfer = rooms.transfers.fetch(messenger, &request)?;
-                Now(Reply::Transfer(Box::new(transfer)))
-            }
+            Request::SendFile(request) => Handled::transfer(rooms.transfers.start_or_wait(
+                messenger,
+                id,
+                Start::Send(request),
+            )?),
+            Request::GetFile(request) => Handled::transfer(rooms.transfers.start_or_wait(
+                messenger,
+                id,
+                Start::Get(request),
+            )?),
             Request::CancelTransfer(request) => {
-                let transfer = rooms.transfers.cancel(&request.transfer)?;
-                Now(Reply::Transfer(Box::new(transfer)))
+                Handled::transfer(Some(rooms.transfers.cancel(&request.transfer)?))
             }
             Request::Transfers(_) => Now(Reply::Transfers(rooms.transfers.list())),
+            Request::TransferStatus(request) => {
+                Handled::transfer(rooms.transfers.status(id, &request)?)
+            }
+            Request::Offers(request) => match rooms.transfers.offers(id, &request)? {
+                Some(offers) => Now(Reply::Transfers(offers)),
+                None => Later,
+            },
 
             // Groups.
             Request::CreateGroup(request) => {

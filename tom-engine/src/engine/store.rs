@@ -103,7 +103,7 @@ impl<K: Keys> Engine<K> {
                 rooms.services.restore_doubt(record);
                 Ok(())
             }
-            Kind::Transfer => rooms.transfers.restore(record),
+            Kind::Transfer => rooms.transfers.restore(messenger, record),
             Kind::Group | Kind::Entry | Kind::Invitation => {
                 rooms.groups.restore(messenger, kind, key, record)
             }

@@ -4,12 +4,17 @@
 //! the driver [jobs](crate::FileJob), one at a time for each transfer, and besides that a recipient's sync. Requests,
 //! notices and answers to jobs only change a transfer's state; the next [round] does what follows from that.
 //!
+//! A round visits only a table of some hundreds. The thousands of offers that may wait are in the [backlog], and the
+//! thousands of transfers that may have ended in the [archive].
+//!
 //! What must stay true:
 //! - An offer names the bytes that were at the path when the user sent it. If they change, the transfer fails.
 //! - Nothing is written before the user has accepted the offer, and no piece before it has matched the offer's root.
 //! - DONE leaves only once all contents are durable under their name.
 
+mod archive;
 mod attributes;
+mod backlog;
 mod cause;
 mod comeback;
 mod comparison;
@@ -20,6 +25,7 @@ mod names;
 mod notices;
 mod offer;
 mod pull;
+mod queue;
 mod receive;
 mod record;
 mod requests;
@@ -34,22 +40,28 @@ mod stage;
 mod tests;
 mod transfer;
 mod unwritten;
+mod watchers;
 
 use alloc::{format, vec::Vec};
 
 use tom_core::entropy::Drbg;
 use tom_core::identity::PublicKey;
-use tom_core::time::Instant;
+use tom_core::time::{Instant, UnixTime};
 
-use crate::api::{Code, RequestError, TransferState, reply};
+use crate::api::{Code, RequestError, RequestId, TransferState, reply};
 use crate::output::{FileAnswer, FileError};
 use crate::services::ConnectOutcome;
 use crate::sorted::{SortedMap, sort_by_key};
 use crate::streams::{StreamId, is_within_share};
+use archive::Archive;
+use backlog::Backlog;
 use comeback::Comeback;
 pub(crate) use contents::Contents;
 use job::Job;
+use queue::Queue;
+pub(crate) use queue::Start;
 use transfer::{Side, Transfer};
+use watchers::Watchers;
 
 /// The service from which contents are pulled.
 pub(crate) const SERVICE: &str = "tom.files";
@@ -80,7 +92,16 @@ enum Purpose {
 
 #[derive(Debug)]
 pub(crate) struct Transfers {
+    /// All but those in the backlog and the archive. A peer with offers in the backlog has unanswered ones in here.
     all: SortedMap<TransferId, Transfer>,
+    backlog: Backlog,
+    /// When the backlog was last searched for offers that have expired.
+    swept: UnixTime,
+    archive: Archive,
+    queue: Queue,
+    watchers: Watchers,
+    /// The highest place of any transfer.
+    last_place: u32,
     /// Streams that recipients have opened, and whose request is not whole yet.
     pulls: Vec<StreamId>,
     comeback: Comeback,
@@ -93,10 +114,21 @@ pub(crate) struct Transfers {
     rng: Drbg,
 }
 
+fn describe_in_order(mut transfers: Vec<&Transfer>) -> Vec<reply::Transfer> {
+    sort_by_key(&mut transfers, |transfer| (transfer.place, transfer.moved));
+    transfers.into_iter().map(Transfer::describe).collect()
+}
+
 impl Transfers {
     pub(crate) const fn new(own: PublicKey, rng: Drbg, is_enabled: bool) -> Self {
         Self {
             all: SortedMap::new(),
+            backlog: Backlog::new(),
+            swept: UnixTime::from_secs(0),
+            archive: Archive::new(),
+            queue: Queue::new(),
+            watchers: Watchers::new(),
+            last_place: 0,
             pulls: Vec::new(),
             comeback: Comeback::new(),
             last_ticket: 0,
@@ -119,8 +151,23 @@ impl Transfers {
     pub(crate) fn list(&self) -> Vec<reply::Transfer> {
         let mut listed: Vec<&Transfer> = self.all.values().collect();
         listed.retain(|transfer| transfer.is_listed());
-        sort_by_key(&mut listed, |transfer| (transfer.place, transfer.moved));
-        listed.into_iter().map(Transfer::describe).collect()
+        for entry in self.backlog.entries() {
+            listed.push(&entry.transfer);
+        }
+        describe_in_order(listed)
+    }
+
+    /// The offers that the user has not answered, in the order in which they came.
+    fn list_offers(&self) -> Vec<reply::Transfer> {
+        let mut offers: Vec<&Transfer> = self.all.values().collect();
+        offers.retain(|transfer| transfer.is_unanswered());
+        describe_in_order(offers)
+    }
+
+    /// Nobody waits for this reply any more.
+    pub(crate) fn cancel_request(&mut self, request: RequestId) {
+        self.queue.cancel(request);
+        self.watchers.cancel(request);
     }
 
     /// Whether a listed transfer has this peer.
@@ -163,10 +210,33 @@ impl Transfers {
         false
     }
 
+    /// Any transfer that is known. It is brought back from the backlog or the archive, until the next round.
+    fn by_id(&mut self, id: &TransferId) -> Option<&mut Transfer> {
+        if !self.all.contains_key(id) {
+            let transfer = match self.backlog.position(id) {
+                Some(at) => self.backlog.take(at),
+                None => self.archive.take(id)?,
+            };
+            self.all.insert(*id, transfer);
+        }
+        self.all.get_mut(id)
+    }
+
     /// The transfer that a peer means in a notice or a pull.
     fn by_number(&mut self, peer: &PublicKey, number: TransferNumber) -> Option<&mut Transfer> {
-        let mut transfers = self.all.values_mut();
-        transfers.find(|transfer| transfer.peer == *peer && transfer.number == number)
+        let id = self.id_of(peer, number).or_else(|| {
+            // After a restart, an offer that was to be repeated waits too.
+            let mut waiting = self.backlog.to(peer, 0).iter();
+            Some(waiting.find(|entry| entry.transfer.number == number)?.id)
+        })?;
+        self.by_id(&id)
+    }
+
+    /// The same, without the backlog.
+    fn id_of(&self, peer: &PublicKey, number: TransferNumber) -> Option<TransferId> {
+        let mut transfers = self.all.values();
+        let found = transfers.find(|transfer| transfer.peer == *peer && transfer.number == number);
+        Some(found?.id)
     }
 
     fn check_enabled(&self) -> Result<(), RequestError> {

@@ -142,10 +142,7 @@ impl Transfers {
         let is_new_offer = match Notice::parse(message.bytes) {
             Some(Notice::Offer {
                 transfer: number, ..
-            }) => {
-                let mut transfers = self.all.values();
-                !transfers.any(|known| known.peer == *message.from && known.number == number)
-            }
+            }) => self.id_of(message.from, number).is_none(),
             Some(_) | None => false,
         };
         if !is_new_offer {
@@ -238,7 +235,9 @@ impl Transfers {
         number: TransferNumber,
         contents: Contents,
     ) {
-        if let Some(known) = self.by_number(&from, number) {
+        if let Some(id) = self.id_of(&from, number)
+            && let Some(known) = self.all.get_mut(&id)
+        {
             known.on_repeated_offer();
             return;
         }
@@ -261,6 +260,7 @@ impl Transfers {
             .take_if(|_, transfer| transfer.peer == *peer && transfer.is_unanswered());
         for (_, offer) in offers {
             offer.unstore(cx);
+            self.watchers.answer(cx, &offer);
         }
     }
 }

@@ -5,6 +5,7 @@ use alloc::{format, vec::Vec};
 
 use tom_core::identity::PublicKey;
 
+use super::backlog::path_key;
 use super::cause::Cause;
 use super::notices::SOURCE_CHANGED;
 use super::round::Round;
@@ -106,6 +107,12 @@ impl Transfers {
                 ids.push(transfer.id);
             }
         }
+        let key = path_key(path);
+        for entry in self.backlog.to(peer, 0) {
+            if entry.path_key == key && entry.transfer.path == path {
+                ids.push(entry.id);
+            }
+        }
         ids
     }
 
@@ -152,6 +159,11 @@ impl Transfers {
     }
 
     fn make_offer(&mut self, round: &mut Round<'_>, id: TransferId) {
+        let repeat = self.all.get(&id).and_then(|it| it.repeat.as_ref());
+        for earlier in repeat.map(|it| it.earlier.clone()).unwrap_or_default() {
+            // Its rivals may be in the backlog.
+            self.by_id(&earlier);
+        }
         let Some(transfer) = self.all.get(&id) else {
             return;
         };

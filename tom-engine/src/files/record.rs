@@ -12,6 +12,7 @@ use super::source::Source;
 use super::stage::Naming;
 use super::{Contents, Side, Transfer, Transfers};
 use crate::api::{Code, TransferState as State};
+use crate::context::Context;
 use crate::store_key::BadRecord;
 use crate::wire::manifest::MAX_SIZE;
 use crate::wire::tree::Shape;
@@ -89,7 +90,7 @@ impl Transfer {
         record
     }
 
-    fn from_record(record: &[u8]) -> Option<Self> {
+    pub(super) fn from_record(record: &[u8]) -> Option<Self> {
         let mut reader = Reader(record.strip_prefix(&[LAYOUT])?);
         let state = *STATES.get(usize::from(reader.u8()?))?;
         let is_from_contact = reader.flag()?;
@@ -172,7 +173,7 @@ fn read_sink(reader: &mut Reader<'_>, shape: Shape) -> Option<Sink> {
 }
 
 impl Transfers {
-    pub(crate) fn restore(&mut self, record: &[u8]) -> Result<(), BadRecord> {
+    pub(crate) fn restore(&mut self, cx: &mut dyn Context, record: &[u8]) -> Result<(), BadRecord> {
         let mut transfer = Transfer::from_record(record).ok_or(BadRecord)?;
         let is_scanned = transfer.source().is_some_and(Source::is_scanned);
         if transfer.state == State::Hashing && !is_scanned {
@@ -180,7 +181,12 @@ impl Transfers {
             let why = "the node stopped before it had looked at the file; send it again";
             transfer.fail(Cause::new(Code::SourceChanged, why));
         }
+        self.last_place = self.last_place.max(transfer.place);
+        let has_ended = transfer.has_ended();
         self.all.insert(transfer.id, transfer);
+        if has_ended {
+            self.unlist_surplus(cx);
+        }
         Ok(())
     }
 }

@@ -32,9 +32,16 @@ pub(super) fn checked_path(path: &str) -> Result<String, RequestError> {
     }
 }
 
+pub(super) fn unknown() -> RequestError {
+    RequestError::coded(
+        Code::NotFound,
+        "there is no such transfer; offers are kept for a day",
+    )
+}
+
 impl Transfers {
     /// Returns no transfer if the path is being sent to this peer already. The reply then comes once it is hashed.
-    pub(crate) fn send(
+    pub(super) fn send(
         &mut self,
         cx: &mut dyn Context,
         id: RequestId,
@@ -45,8 +52,9 @@ impl Transfers {
             return Err(Refusal::Misuse(Misuse::ToSelf).into());
         }
         let path = checked_path(&request.path)?;
-        let earlier = self.under_way(&peer, &path);
         self.check_room_to_wait(&peer)?;
+        self.check_room(&peer, Purpose::Offer)?;
+        let earlier = self.under_way(&peer, &path);
         let transfer = self.begin_hashing(cx, peer, path, Purpose::Offer)?;
         transfer.skips_unsendable = request.skip_unsendable;
         transfer.more = request.more;
@@ -65,7 +73,7 @@ impl Transfers {
     }
 
     /// Accepts an offer that the user has chosen.
-    pub(crate) fn fetch(
+    pub(super) fn fetch(
         &mut self,
         cx: &mut dyn Context,
         request: &request::GetFile,
@@ -144,15 +152,8 @@ impl Transfers {
         Ok(transfer.describe())
     }
 
-    fn find(&mut self, Hex(id): &Hex) -> Result<&mut Transfer, RequestError> {
-        if let Ok(id) = TransferId::try_from(id.as_slice())
-            && let Some(transfer) = self.all.get_mut(&id)
-        {
-            return Ok(transfer);
-        }
-        Err(RequestError::coded(
-            Code::NotFound,
-            "there is no such transfer; offers are kept for a day",
-        ))
+    pub(super) fn find(&mut self, Hex(id): &Hex) -> Result<&mut Transfer, RequestError> {
+        let id = TransferId::try_from(id.as_slice()).map_err(|_| unknown())?;
+        self.by_id(&id).ok_or_else(unknown)
     }
 }

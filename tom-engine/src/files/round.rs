@@ -4,19 +4,19 @@ use alloc::vec::Vec;
 
 use tom_core::time::{Instant, Span, UnixTime};
 
-use super::{Transfer, TransferId, Transfers};
+use super::watchers::Watchers;
+use super::{Transfer, Transfers};
 use crate::context::Context;
 use crate::output::{FileJob, FileStep, Output};
 use crate::services::Services;
-use crate::sorted::{SortedMap, sort_by};
 use crate::streams::Streams;
 
 /// A transfer is forgotten this long after it last moved.
-const KEPT_FOR: Span = Span::from_secs(24 * 3_600);
+pub(super) const KEPT_FOR: Span = Span::from_secs(24 * 3_600);
 /// That is wall time, for which there is no timer. So the room looks this often while it has any transfer.
 const SWEEP_EVERY: Span = Span::from_secs(600);
 /// The most transfers that have ended and are still listed.
-const MAX_ENDED: usize = 256;
+pub(super) const MAX_ENDED: usize = 256;
 /// The pieces that wait between the disk and the stream: 8 MiB for all transfers, and 256 KiB to 4 MiB for one.
 const BUFFERED_PIECES: u64 = 128;
 const MIN_BUFFERED_PIECES_EACH: u64 = 4;
@@ -29,6 +29,11 @@ pub(super) struct Round<'a> {
     pub(super) services: &'a mut Services,
     /// How many pieces each transfer may hold between its disk and its stream.
     pub(super) buffered_pieces: u64,
+    /// Whether a transfer may have left room for another.
+    pub(super) has_changes: bool,
+    /// Whether the unanswered offers may be others now.
+    has_incoming_changes: bool,
+    watchers: &'a mut Watchers,
     last_ticket: u64,
     /// The earliest time for which a transfer has asked.
     wake_at: Option<Instant>,
@@ -42,6 +47,15 @@ impl Round<'_> {
         }
     }
 
+    /// Takes note that a transfer has a new state, which has been stored.
+    pub(super) fn note_change(&mut self, transfer: &Transfer) {
+        self.has_changes = true;
+        self.has_incoming_changes |= !transfer.is_outgoing();
+        if transfer.has_ended() {
+            self.watchers.answer(self.cx, transfer);
+        }
+    }
+
     /// Gives the driver a job, and returns its ticket.
     pub(super) fn start_job(&mut self, steps: Vec<FileStep>) -> u64 {
         self.last_ticket += 1;
@@ -52,49 +66,25 @@ impl Round<'_> {
     }
 }
 
-/// Among ended transfers, the lowest is forgotten first.
+/// Among ended transfers, the lowest leaves the list first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
+    /// The other end waits for that notice, which only a listed transfer sends.
+    owes_notice: bool,
     /// Offers that the user never took go first, so that others cannot push out the user's own transfers.
     is_wanted: bool,
     moved: UnixTime,
+    place: u32,
 }
 
 impl Rank {
     const fn of(transfer: &Transfer) -> Self {
         Self {
+            owes_notice: !transfer.notice.is_empty(),
             is_wanted: !transfer.path.is_empty(),
             moved: transfer.moved,
+            place: transfer.place,
         }
-    }
-}
-
-/// The ended transfers beyond [`MAX_ENDED`].
-struct Surplus {
-    count: usize,
-    highest: Option<Rank>,
-}
-
-impl Surplus {
-    fn among(all: &SortedMap<TransferId, Transfer>) -> Self {
-        let ended = all.values().filter(|transfer| transfer.has_ended());
-        let mut ranks: Vec<Rank> = ended.map(Rank::of).collect();
-        sort_by(&mut ranks, Ord::cmp);
-        let count = ranks.len().saturating_sub(MAX_ENDED);
-        let highest = ranks[..count].last().copied();
-        Self { count, highest }
-    }
-
-    /// Whether this is one of them. Several may have the highest rank, so they are counted off too.
-    fn claims(&mut self, transfer: &Transfer) -> bool {
-        let is_low = self
-            .highest
-            .is_some_and(|highest| Rank::of(transfer) <= highest);
-        let is_surplus = self.count > 0 && transfer.has_ended() && is_low;
-        if is_surplus {
-            self.count -= 1;
-        }
-        is_surplus
     }
 }
 
@@ -106,11 +96,15 @@ impl Transfers {
         services: &mut Services,
     ) {
         self.take_pulls(cx, streams);
+        let mut watchers = core::mem::replace(&mut self.watchers, Watchers::new());
         let mut round = Round {
             cx,
             streams,
             services,
             buffered_pieces: self.buffered_pieces_each(),
+            has_changes: false,
+            has_incoming_changes: false,
+            watchers: &mut watchers,
             last_ticket: self.last_ticket,
             wake_at: None,
         };
@@ -120,11 +114,24 @@ impl Transfers {
         for transfer in self.all.values_mut() {
             transfer.report(&mut round);
         }
-        if !self.all.is_empty() {
+        if round.has_changes {
+            self.start_queued(round.cx);
+        }
+        self.expire_queued(round.cx);
+        if let Some(deadline) = self.queue.deadline {
+            round.wake_at(deadline);
+        }
+        self.unlist_surplus(round.cx);
+        if !self.all.is_empty() || !self.archive.is_empty() {
             round.wake_at(round.cx.now().plus(SWEEP_EVERY));
         }
         self.last_ticket = round.last_ticket;
         self.wake_at = round.wake_at;
+        let has_incoming_changes = round.has_incoming_changes;
+        self.watchers = watchers;
+        if has_incoming_changes {
+            self.answer_watchers_of_offers(cx);
+        }
     }
 
     /// Senders ask their recipients, as they do after the node's first link.
@@ -141,17 +148,51 @@ impl Transfers {
 
     fn run_or_forget_each(&mut self, round: &mut Round<'_>) {
         let time = round.cx.steady_time(KEPT_FOR);
-        let mut surplus = Surplus::among(&self.all);
+        // One that has just changed gets a new time when it is reported.
+        let has_expired =
+            |transfer: &Transfer| !transfer.is_changed && transfer.moved.plus(KEPT_FOR) <= time;
+        self.archive.trim(round.cx, time);
+        if core::mem::replace(&mut self.swept, time) != time {
+            for at in (0..self.backlog.entries().len()).rev() {
+                if has_expired(&self.backlog.entries()[at].transfer) {
+                    self.backlog.take(at).forget(round);
+                }
+            }
+        }
         self.all.retain(|_, transfer| {
-            // One that has just changed gets a new time when it is reported.
-            let has_expired = !transfer.is_changed && transfer.moved.plus(KEPT_FOR) <= time;
-            if surplus.claims(transfer) || has_expired {
-                transfer.stop(round);
-                transfer.unstore(round.cx);
+            if has_expired(transfer) {
+                transfer.forget(round);
                 return false;
             }
             transfer.run(round);
             true
         });
+    }
+
+    /// Takes the ended transfers beyond [`MAX_ENDED`] off the list. Those that the user has wanted are archived.
+    pub(super) fn unlist_surplus(&mut self, cx: &mut dyn Context) {
+        // An end that has not been reported yet is not in the store either.
+        let is_over = |transfer: &&Transfer| transfer.has_ended() && !transfer.is_changed;
+        for _ in MAX_ENDED..self.all.values().filter(is_over).count() {
+            let ended = self.all.values().filter(is_over);
+            let lowest = ended.min_by_key(|it| Rank::of(it)).map(|it| it.id);
+            let Some(transfer) = lowest.and_then(|id| self.all.remove(&id)) else {
+                return;
+            };
+            if Rank::of(&transfer).is_wanted {
+                self.archive.add(&transfer);
+            } else {
+                transfer.unstore(cx);
+            }
+        }
+    }
+}
+
+impl Transfer {
+    fn forget(&mut self, round: &mut Round<'_>) {
+        self.stop(round);
+        self.unstore(round.cx);
+        round.watchers.answer(round.cx, self);
+        round.has_changes = true;
     }
 }

@@ -1,21 +1,21 @@
 //! Paths that are sent together are offered in their order, and their recipient learns how many are to come.
 //! Spec FIL-13, FIL-14.
 
-use alloc::{format, vec::Vec};
+use alloc::format;
 
 use tom_core::identity::PublicKey;
 
 use super::notices::MAX_OFFERS_OF_SENDER;
 use super::round::Round;
-use super::{MAX_WAITING, MAX_WITH_PEER, Transfer, TransferId, Transfers};
+use super::{MAX_WAITING, MAX_WITH_PEER, Transfer, Transfers};
 use crate::api::{Code, RequestError, TransferState as State};
 use crate::streams::is_within_share;
 
 impl Transfers {
     /// The place of a new transfer.
-    pub(super) fn next_place(&self) -> u32 {
-        let last = self.all.values().map(|transfer| transfer.place).max();
-        last.map_or(0, |last| last.saturating_add(1))
+    pub(super) const fn next_place(&mut self) -> u32 {
+        self.last_place = self.last_place.saturating_add(1);
+        self.last_place
     }
 
     fn sent_to(&self, peer: PublicKey) -> impl Iterator<Item = &Transfer> + Clone {
@@ -37,8 +37,9 @@ impl Transfers {
     /// Whether one more offer could wait for its turn.
     pub(super) fn check_room_to_wait(&self, peer: &PublicKey) -> Result<(), RequestError> {
         let waiting = self.all.values().filter(|transfer| transfer.is_waiting());
-        let in_all = waiting.clone().count();
-        let for_peer = waiting.filter(|transfer| transfer.peer == *peer).count();
+        let in_all = waiting.clone().count() + self.backlog.entries().len();
+        let for_peer = waiting.filter(|transfer| transfer.peer == *peer).count()
+            + self.backlog.to(peer, 0).len();
         if is_within_share(MAX_WAITING, in_all, for_peer) {
             return Ok(());
         }
@@ -54,45 +55,58 @@ impl Transfers {
         if transfer.peer == self.own {
             return false;
         }
-        let unanswered = self.sent_to(transfer.peer).filter(|other| {
+        let is_unanswered = |other: &&Transfer| {
             other.place < transfer.place && other.state == State::Offered && other.error.is_none()
-        });
-        let of_series = unanswered
-            .clone()
-            .filter(|other| other.more > transfer.more);
-        of_series.count() >= MAX_OFFERS_OF_SENDER || unanswered.count() >= MAX_WITH_PEER
+        };
+        let waiting = self
+            .backlog
+            .to(&transfer.peer, 0)
+            .iter()
+            .take(MAX_WITH_PEER);
+        let waiting = waiting.map(|entry| &*entry.transfer);
+        let (mut in_all, mut of_series) = (0, 0);
+        for other in self
+            .sent_to(transfer.peer)
+            .chain(waiting)
+            .filter(is_unanswered)
+        {
+            in_all += 1;
+            of_series += usize::from(other.more > transfer.more);
+        }
+        of_series >= MAX_OFFERS_OF_SENDER || in_all >= MAX_WITH_PEER
     }
 
-    /// Sends the offers for which their recipient now has room.
+    /// Puts the offers that wait into the backlog, and sends those for which their recipient now has room.
     pub(super) fn release_offers(&mut self, round: &mut Round<'_>) {
-        while let Some(id) = self.next_to_release()
-            && let Some(transfer) = self.all.get_mut(&id)
-        {
+        for (_, mut transfer) in self.all.take_if(|_, transfer| transfer.is_waiting()) {
+            transfer.report(round);
+            self.backlog.add(transfer);
+        }
+        let mut at = 0;
+        while let Some(first) = self.backlog.entries().get(at) {
+            if self.would_be_refused(&first.transfer) {
+                at += self.backlog.to(&first.transfer.peer, 0).len();
+                continue;
+            }
+            let mut transfer = self.backlog.take(at);
             transfer.awaits_room = false;
             transfer.send_notice(round);
+            self.all.insert(transfer.id, transfer);
+            round.has_changes = true;
         }
-    }
-
-    /// Thousands may wait, so only the first one for each recipient is examined.
-    fn next_to_release(&self) -> Option<TransferId> {
-        let mut firsts: Vec<&Transfer> = Vec::new();
-        for transfer in self.all.values().filter(|transfer| transfer.is_waiting()) {
-            match firsts.iter_mut().find(|first| first.peer == transfer.peer) {
-                Some(first) if transfer.place < first.place => *first = transfer,
-                Some(_) => {}
-                None => firsts.push(transfer),
-            }
-        }
-        let next = firsts.iter().find(|first| !self.would_be_refused(first))?;
-        Some(next.id)
     }
 
     /// How many transfers follow the one at this place: those under way, and those that the user has announced.
     pub(super) fn count_following(&self, peer: PublicKey, place: u32) -> u32 {
-        let all = self.sent_to(peer);
-        let last = all.clone().max_by_key(|transfer| transfer.place);
-        let announced = last.map_or(0, |last| last.more);
-        let under_way = all.filter(|other| other.place > place && !other.has_ended());
-        announced.saturating_add(under_way.count() as u32)
+        let waiting = self.backlog.to(&peer, place.saturating_add(1));
+        let mut last = waiting.last().map(|entry| &*entry.transfer);
+        let mut under_way = waiting.len() as u32;
+        for other in self.sent_to(peer) {
+            under_way += u32::from(other.place > place && !other.has_ended());
+            if last.is_none_or(|last| last.place <= other.place) {
+                last = Some(other);
+            }
+        }
+        under_way.saturating_add(last.map_or(0, |last| last.more))
     }
 }

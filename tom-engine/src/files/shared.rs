@@ -31,7 +31,9 @@ impl Transfer {
 
 impl Transfers {
     fn named(&self, Hex(id): &Hex) -> Option<&Transfer> {
-        self.all.get(id.first_chunk()?)
+        let id = id.first_chunk()?;
+        let waiting = || Some(&*self.backlog.entries()[self.backlog.position(id)?].transfer);
+        self.all.get(id).or_else(waiting)
     }
 
     pub(crate) fn get(&self, id: &Hex) -> Option<reply::Transfer> {
@@ -131,9 +133,11 @@ impl Transfers {
 
     /// Where these contents were last seen on this machine.
     pub(crate) fn path_of(&self, contents: &Contents) -> Option<String> {
+        let waiting = self.backlog.entries().iter().map(|entry| &*entry.transfer);
         let copies = self
             .all
             .values()
+            .chain(waiting)
             .filter(|transfer| transfer.contents == *contents && transfer.has_local_copy());
         let latest = copies.max_by_key(|transfer| transfer.moved)?;
         latest.local_path()

@@ -263,6 +263,7 @@ impl Transfer {
                 outgoing: self.is_outgoing(),
                 state: self.state,
             });
+            round.note_change(self);
         }
     }
 

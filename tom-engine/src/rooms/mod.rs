@@ -114,6 +114,7 @@ impl Rooms {
         self.streams.cancel(request);
         self.directory.cancel(request);
         self.services.cancel(cx, &mut self.streams, request);
+        self.transfers.cancel_request(request);
         self.groups.cancel(request);
         self.topics.cancel(request);
     }

@@ -360,6 +360,7 @@ class _GetFileRequest(TypedDict):
 class GetFileRequest(_GetFileRequest, TypedDict, total=False):
     """Accepts an offered file or folder, or resumes a failed transfer. It never overwrites anything."""
     rename: bool  # Choose another name where one is taken or the disk cannot hold it, instead of failing.
+    wait_ms: int  # For how many milliseconds to wait if too many transfers are under way. Default: 0.
 
 GetFileAnswer: TypeAlias = Transfer
 
@@ -482,6 +483,16 @@ class Member(TypedDict):
     role: MemberRole  # The member's role in the group.
 
 MembersAnswer: TypeAlias = list[Member]
+
+class _OffersRequest(TypedDict):
+    do: Literal["offers"]
+
+class OffersRequest(_OffersRequest, TypedDict, total=False):
+    """Lists the offers of files that this node has not answered, oldest first."""
+    known: list[Hex]  # The ids in the previous reply.
+    wait: bool  # Whether to wait, if the offers are exactly those in `known`, until an incoming transfer is new or has changed.
+
+OffersAnswer: TypeAlias = list[Transfer]
 
 class _OpenPortRequest(TypedDict):
     do: Literal["open_port"]
@@ -793,6 +804,7 @@ class SendFileRequest(_SendFileRequest, TypedDict, total=False):
     day."""
     more: int  # How many paths follow that are sent together with this one. They are offered in that order, and the recipient learns to expect them.
     skip_unsendable: bool  # Leave out what cannot be sent, such as links inside the folder, instead of failing.
+    wait_ms: int  # For how many milliseconds to wait if too many transfers are being read or under way. Paths that wait for one recipient are taken in order. Default: 0.
 
 SendFileAnswer: TypeAlias = Transfer
 
@@ -1139,8 +1151,19 @@ class SubscriptionsRequest(TypedDict):
 
 SubscriptionsAnswer: TypeAlias = list[Subscription]
 
+class _TransferStatusRequest(TypedDict):
+    do: Literal["transfer_status"]
+    transfer: Hex  # The transfer's id.
+
+class TransferStatusRequest(_TransferStatusRequest, TypedDict, total=False):
+    """Returns one transfer, also if `transfers` no longer lists it. The node keeps the last 16,384 outcomes for a
+    day."""
+    wait: bool  # Whether to wait until it is done, has failed or is cancelled.
+
+TransferStatusAnswer: TypeAlias = Transfer
+
 class TransfersRequest(TypedDict):
-    """Lists offers and transfers of files, beginning with the one that has been idle longest."""
+    """Lists offers and transfers of files, oldest first. Of those that have ended, it has only the last 256."""
     do: Literal["transfers"]
 
 TransfersAnswer: TypeAlias = list[Transfer]
@@ -1405,6 +1428,7 @@ Request: TypeAlias = (
     | LeaveGroupRequest
     | LookUpRequest
     | MembersRequest
+    | OffersRequest
     | OpenPortRequest
     | OutboxRequest
     | PathRequest
@@ -1441,6 +1465,7 @@ Request: TypeAlias = (
     | SubmitRequest
     | SubscribeRequest
     | SubscriptionsRequest
+    | TransferStatusRequest
     | TransfersRequest
     | UnblockRequest
     | UnpinRequest

@@ -155,15 +155,14 @@ fn move_a_file(sender: &mut Api, recipient: &mut Api, to: &Node) {
     let offer = |to: &str| json!({ "do": "send_file", "to": to, "path": from.text() });
     let (list, unwanted) = (json!({ "do": "transfers" }), done(sender, offer(SOMEBODY)));
     done(sender, offer(to.address()));
-    wait_for("an offer", || recipient.ask(list.clone())[0].is_object());
-    let id = recipient.ask(list.clone())[0]["id"].take();
+    let id = done(recipient, json!({ "do": "offers", "wait": true }))[0]["id"].take();
     done(
         recipient,
         json!({ "do": "get_file", "transfer": id, "into": into.text() }),
     );
-    wait_for("its end", || {
-        recipient.ask(list.clone())[0]["state"] == "done"
-    });
+    let end = json!({ "do": "transfer_status", "transfer": id, "wait": true });
+    assert_eq!(done(recipient, end)["state"], "done");
+    assert_eq!(recipient.ask(list)[0]["state"], "done");
     done(
         sender,
         json!({ "do": "cancel_transfer", "transfer": unwanted["id"] }),

@@ -161,6 +161,8 @@ const MAKERS: [Maker; Request::NAMES.len()] = [
     |a| r::GetFile::new(a.transfer, INBOX.into()).into(),
     |a| r::CancelTransfer::new(a.transfer).into(),
     |_| r::Transfers::new().into(),
+    |a| r::TransferStatus::new(a.transfer).into(),
+    |_| r::Offers::new().into(),
     |a| r::CreateGroup::new(a.name).into(),
     |_| r::Groups::new().into(),
     |a| r::Members::new(a.group).into(),

@@ -44,6 +44,10 @@ impl Owned {
             Request::Unsubscribe(unsubscribe) => self.release(&unsubscribe.topic)?,
             Request::SlowStrangers(slow) => self.note_pacing(client, slow),
             Request::Submit(submit) => waits = submit.wait_ms > 0,
+            Request::SendFile(send) => waits = send.wait_ms > 0,
+            Request::GetFile(get) => waits = get.wait_ms > 0,
+            Request::TransferStatus(status) => waits = status.wait,
+            Request::Offers(offers) => waits = offers.wait,
             Request::Posts(posts) => waits = posts.wait,
             Request::Publications(publications) => waits = publications.wait,
             Request::Accept(_)

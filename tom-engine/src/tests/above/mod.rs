@@ -18,6 +18,7 @@ mod groups;
 mod guard;
 mod handover;
 mod hybrid;
+mod many_files;
 mod merging;
 mod people;
 mod ports;

@@ -114,6 +114,8 @@ pub(in crate::play) const EFFECTS: [(&str, Option<Effect>); Request::NAMES.len()
         ("get_file", judged(Settled, "its sender sees the transfer done, and the file is whole")),
         ("cancel_transfer", probed(Met, "the other end no longer offers or awaits the file", probes::CANCEL, &[])),
         ("transfers", NONE),
+        ("transfer_status", NONE),
+        ("offers", NONE),
         ("create_group", NONE),
         ("groups", NONE),
         ("members", NONE),
