@@ -1,5 +1,6 @@
 //! The application's commands, and how the pump carries them out.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use tokio::sync::{mpsc, oneshot};
@@ -29,6 +30,18 @@ pub(crate) struct SendRequest {
 pub(crate) type Sender = oneshot::Sender<Result<(MessageId, Watcher), RequestError>>;
 pub(super) type Caller = oneshot::Sender<Result<Reply, RequestError>>;
 
+/// Counts the requests in this process whose callers have stopped waiting. Thousands of others may still wait, so a
+/// pump looks through its own only when this has changed.
+static ABANDONED: AtomicUsize = AtomicUsize::new(0);
+
+struct Unanswered;
+
+impl Drop for Unanswered {
+    fn drop(&mut self) {
+        ABANDONED.fetch_add(1, Ordering::Release);
+    }
+}
+
 pub(crate) enum Command {
     Call(Request, Caller),
     Run(Box<dyn FnOnce(&mut Pump) + Send>),
@@ -46,7 +59,11 @@ impl Command {
     }
 
     pub(crate) async fn call(to: &mpsc::Sender<Self>, request: Request) -> Result<Reply, Error> {
-        Ok(Self::ask(to, |caller| Self::Call(request, caller)).await??)
+        // It is dropped after the answer's receiver, which the pump then finds closed.
+        let unanswered = Unanswered;
+        let answer = Self::ask(to, |caller| Self::Call(request, caller)).await;
+        std::mem::forget(unanswered);
+        Ok(answer??)
     }
 
     /// Runs a function in the pump's task.
@@ -147,7 +164,13 @@ impl Pump {
             Command::Call(request, caller) => {
                 self.cancel_abandoned_requests();
                 match self.request(request) {
-                    Ok(id) => _ = self.callers.insert(id, caller),
+                    Ok(id) => {
+                        if caller.is_closed() {
+                            // The search above could not find it yet.
+                            drop(Unanswered);
+                        }
+                        self.callers.insert(id, caller);
+                    }
                     Err(error) => _ = caller.send(Err(error)),
                 }
             }
@@ -165,6 +188,10 @@ impl Pump {
     }
 
     pub(super) fn cancel_abandoned_requests(&mut self) {
+        let abandoned = ABANDONED.load(Ordering::Acquire);
+        if std::mem::replace(&mut self.abandoned, abandoned) == abandoned {
+            return;
+        }
         for (id, _) in self.callers.extract_if(.., |_, caller| caller.is_closed()) {
             self.engine.cancel(id);
         }

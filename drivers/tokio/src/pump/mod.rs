@@ -108,6 +108,8 @@ pub(crate) struct Pump {
     shutdown: Option<oneshot::Sender<()>>,
     /// Those who wait for a reply. The engine bounds its open requests.
     callers: BTreeMap<RequestId, Caller>,
+    /// The count of abandoned requests when `callers` was last searched for them.
+    abandoned: usize,
     #[cfg(feature = "names")]
     pub(crate) names: Option<NamesFile>,
 }
@@ -163,6 +165,7 @@ impl Pump {
             last_message_was_alone: false,
             shutdown: None,
             callers: BTreeMap::new(),
+            abandoned: 0,
             #[cfg(feature = "names")]
             names: None,
         }

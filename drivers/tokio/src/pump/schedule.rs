@@ -33,6 +33,7 @@ impl Pump {
     pub(super) fn begin_round(&mut self) {
         self.set_now();
         self.cancel_abandoned_sends();
+        self.cancel_abandoned_requests();
         self.engine.pause(self.is_behind());
     }
 
@@ -63,7 +64,6 @@ impl Pump {
         self.receipts.sweep(|link| self.engine.link(link).is_some());
         self.follow_network();
         self.log_full_queues();
-        self.cancel_abandoned_requests();
         #[cfg(feature = "names")]
         if let Some(names) = &mut self.names {
             names.follow(&mut self.engine);
