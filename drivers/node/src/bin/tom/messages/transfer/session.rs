@@ -1,7 +1,8 @@
 //! A command's requests to its node, which may restart while a transfer lasts.
 
 use tom::api::reply::Transfer;
-use tom::api::{Event, request};
+use tom::api::{Code, Event, Hex, request};
+use tom::local_api::Failure;
 
 use super::LOOK_AGAIN;
 use crate::shared::Common;
@@ -43,10 +44,33 @@ impl<'a> Session<'a> {
 
     /// All transfers. If the node has stopped, it waits until that is back.
     pub(super) async fn transfers(&mut self) -> anyhow::Result<Vec<Answer<Transfer>>> {
+        let all = self.ask_patiently(request::Transfers::new()).await?;
+        Ok(all.into_items())
+    }
+
+    /// These transfers, unless the node has forgotten them. Each is asked for, since the list has only the last to end.
+    pub(super) async fn these(&mut self, ids: Vec<Hex>) -> anyhow::Result<Vec<Answer<Transfer>>> {
+        let mut found = Vec::new();
+        for id in ids {
+            match self.ask_patiently(request::TransferStatus::new(id)).await {
+                Ok(transfer) => found.push(transfer),
+                Err(error) if Failure::of(&error).code == Code::NotFound => {}
+                // Releases up to 0.6 do not know that request.
+                Err(error) if tom::local_api::is_input(&error) => return self.transfers().await,
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(found)
+    }
+
+    async fn ask_patiently<R: Call + Clone>(
+        &mut self,
+        request: R,
+    ) -> anyhow::Result<Answer<R::Reply>> {
         let mut reconnects = 0;
         loop {
-            match self.ask(request::Transfers::new()).await {
-                Ok(all) => return Ok(all.into_items()),
+            match self.ask(request.clone()).await {
+                Ok(answer) => return Ok(answer),
                 Err(error) if tom::local_api::is_input(&error) || reconnects == MAX_RECONNECTS => {
                     return Err(error);
                 }

@@ -92,7 +92,8 @@ impl Watch {
             self.explain(session).await;
         }
         session.wait(REDRAW_EVERY).await;
-        let all = session.transfers().await;
+        let ids = self.transfers.iter().map(|one| one.id.clone()).collect();
+        let all = session.these(ids).await;
         let all = all.inspect_err(|_| self.transfers.clear())?;
         self.update(&all)
     }
