@@ -202,6 +202,23 @@ class Files(WithFiles):
             await sent.wait_delivered(timeout=PATIENCE)
         self.assertEqual(caught.exception.code, "cancelled")
 
+    async def test_more_files_than_have_room_or_are_listed_keep_their_outcomes(self) -> None:
+        paths = [self.file.with_name(str(number)) for number in range(300)]
+        for path in paths:
+            path.write_text(path.name)
+        sent = await soon(asyncio.gather(*(self.alice.send_file(self.bob.address, path) for path in paths)))
+        listed = await self.alice.transfers()
+        offers, accepted = self.bob.offers(), []
+        for _ in paths:
+            accepted.append(await soon(anext(offers)))
+            await accepted[-1].accept(self.into)
+        arrived = await soon(asyncio.gather(*(it.wait_delivered() for it in accepted)))
+        self.assertEqual(sorted(path.read_text() for path in arrived), sorted(path.name for path in paths))
+        # These objects have not followed their transfers, so they ask the node.
+        self.assertEqual([await it.wait_delivered(timeout=PATIENCE) for it in reversed(listed)], paths[::-1])
+        await self.alice.close()
+        self.assertEqual([await it.wait_delivered() for it in sent], paths)
+
     async def test_a_name_that_is_taken_is_not_overwritten(self) -> None:
         (self.into / "photo.jpg").write_bytes(b"mine")
         await self.alice.send_file(self.bob.address, self.file)

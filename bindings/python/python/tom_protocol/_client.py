@@ -15,12 +15,13 @@ from ._calls import AsyncCalls
 from ._carriers import Attachment
 from ._closing import Work, worker
 from ._errors import ClosedError, InvalidError, RefusedError, UnknownOutcomeError, UnprovenError, coded
-from ._files import Transfer, absolute
+from ._files import Offers, Transfer, absolute, wait_for_room_ms
 from ._groups import Group
 from ._native import Node, Progress, Worker
 from ._streams import StreamWriter
 from ._types import Broadcast, Carrier, Event, Message, Priority, Role, Score, State, Status, Unsettled
 from ._waiting import Stream, arrivals
+from ._watches import Watches
 
 _PROVEN = ("delivered", "read")
 # The part of a message's id that `Sending.id` and the JSON have in common.
@@ -92,6 +93,7 @@ class Client(AsyncCalls):
         self._bridge: Bridge | None = None
         self._node: Node | None = None
         self._work = Work()
+        self._watches = Watches()
         self._attachments: set[Attachment] = set()
         self._reasons: asyncio.Future[dict[str, str]] | None = None
 
@@ -394,21 +396,24 @@ class Client(AsyncCalls):
 
         return arrivals(self, look, "Group")
 
-    async def send_file(self, to: str, path: str | os.PathLike[str]) -> Transfer:
-        """Offers a file or a folder. It moves once the recipient accepts it; `wait_delivered` waits for the proof."""
-        return Transfer(self, await self.call({"do": "send_file", "to": to, "path": absolute(path)}))
+    async def send_file(self, to: str, path: str | os.PathLike[str], *, timeout: float | None = None) -> Transfer:
+        """Offers a file or a folder. It moves once the recipient accepts it; `wait_delivered` waits for the proof.
+
+        While too many transfers are under way it waits, and after `timeout` raises with the code `busy` or `limit`.
+        """
+        wait_ms = wait_for_room_ms(timeout)
+        sent = Transfer(self, await self.call({"do": "send_file", "to": to, "path": absolute(path), "wait_ms": wait_ms}))
+        sent._watch()
+        return sent
 
     async def transfers(self) -> list[Transfer]:
-        """The offers and transfers of files, in both directions."""
+        """The offers and transfers of files in both directions, with the last 256 that have ended."""
         return [Transfer(self, it) for it in await self.call({"do": "transfers"})]
 
     def offers(self) -> AsyncIterator[Transfer]:
         """Yields the unanswered offers of files, and then each new one. Anybody can send one."""
-
-        async def look() -> dict[bytes, Transfer]:
-            return {it.id: it for it in await self.transfers() if it.state == "offered" and not it.outgoing}
-
-        return arrivals(self, look, "Transfer")
+        self._started()
+        return Stream(Offers(self).next)
 
     async def outbox(self) -> list[Unsettled]:
         """The messages under way, oldest first."""
