@@ -1,17 +1,26 @@
 import { type api, type Disk, RequestError } from "tom-protocol";
-import { expectFunction, readOptions, wrongArgument } from "./arguments.js";
-import { type Link, patiently, pause } from "./link.js";
+import { expectFunction, readOptions, timeLimit, wrongArgument } from "./arguments.js";
+import { type Link, patiently } from "./link.js";
+import { offers, Watches } from "./transfers.js";
 
-const LOOK_EVERY_MS = 200;
+/** A node has only so many transfers under way. */
+interface WaitingForRoom {
+  /** How long to wait for room, before the error `busy` or `limit`. Default: without end, since files may be large. */
+  timeout_ms?: number;
+  /** Ends the wait, which then throws the signal's reason. An attached node may still begin the transfer. */
+  signal?: AbortSignal;
+}
 
 /** Files and folders of any size. Each piece is verified, and a transfer resumes by itself, also after a restart. */
 export class Files {
   readonly #link: Link;
   readonly #disk: Disk;
+  readonly #watches: Watches;
 
   constructor(link: Link, disk: Disk) {
     this.#link = link;
     this.#disk = disk;
+    this.#watches = new Watches(link);
   }
 
   /** The path by which requests refer to `source`: a `File` in a browser, or else the full path of a file or folder. */
@@ -30,14 +39,27 @@ export class Files {
   }
 
   /** Offers a file. The transfer starts once the recipient asks for it. `more` files follow that belong with it. */
-  async offer(to: string, source: File | string, options: { more?: number } = {}): Promise<api.Transfer> {
-    const { more = 0 } = readOptions(options, "more");
-    return this.#link.request({ do: "send_file", to, path: await this.pathOf(source), more });
+  async offer(
+    to: string,
+    source: File | string,
+    options: { more?: number } & WaitingForRoom = {},
+  ): Promise<api.Transfer> {
+    const { more = 0, timeout_ms, signal } = readOptions(options, "more", "timeout_ms", "signal");
+    const [wait_ms, path] = [timeLimit(timeout_ms ?? Infinity), await this.pathOf(source)];
+    return this.#watches.follow(await this.#link.request({ do: "send_file", to, path, more, wait_ms }, signal));
+  }
+
+  /** Yields the unanswered offers, and then each new one, until `signal` or `close`. Anybody can send one. */
+  offers(options: { signal?: AbortSignal } = {}): AsyncIterableIterator<api.Transfer> {
+    return offers(this.#link, readOptions(options, "signal").signal);
   }
 
   /** Accepts an offer, or resumes a transfer that has failed. It never overwrites a file. */
-  async accept(id: string, into?: string): Promise<api.Transfer> {
-    return this.#link.request({ do: "get_file", transfer: id, into: this.folderFor(id, into) });
+  async accept(id: string, into?: string, options: WaitingForRoom = {}): Promise<api.Transfer> {
+    const { timeout_ms, signal } = readOptions(options, "timeout_ms", "signal");
+    const wait_ms = timeLimit(timeout_ms ?? Infinity);
+    const request = { do: "get_file", transfer: id, into: this.folderFor(id, into), wait_ms } as const;
+    return this.#watches.follow(await patiently(this.#link, request, signal));
   }
 
   /** Declines an offer, or ends a transfer. */
@@ -45,12 +67,15 @@ export class Files {
     return this.#link.request({ do: "cancel_transfer", transfer: id });
   }
 
-  /** The offers and transfers in both directions. The event `transfer` reports each change of state. */
+  /** The offers and transfers in both directions, with the last 256 that have ended. The event `transfer` reports each change of state. */
   list(): Promise<api.Transfer[]> {
     return patiently(this.#link, { do: "transfers" });
   }
 
-  /** Waits until the recipient has the whole transfer, verified and durable. Throws if it fails or is cancelled. */
+  /**
+   * Waits until the recipient has the whole transfer, verified and durable. Throws if it fails or is cancelled. The
+   * outcome is known while you hold what `offer` or `accept` has returned; the node keeps its last 16,384 for a day.
+   */
   async done(
     id: string,
     onProgress?: (transfer: api.Transfer) => void,
@@ -59,19 +84,9 @@ export class Files {
     const { signal } = readOptions(options, "signal");
     if (typeof id !== "string") throw wrongArgument("id", "the id of a transfer");
     if (onProgress) expectFunction("onProgress", onProgress);
-    for (; ; await pause(LOOK_EVERY_MS)) {
-      const transfer = (await patiently(this.#link, { do: "transfers" }, signal)).find((it) => it.id === id);
-      if (!transfer) throw new RequestError("that transfer is not known here any more", true, "not_found");
-      onProgress?.(transfer);
-      if (transfer.state === "done") return transfer;
-      if (transfer.state === "failed" || transfer.state === "cancelled") {
-        throw new RequestError(
-          transfer.error ?? `the transfer was ${transfer.state}`,
-          false,
-          transfer.code ?? undefined,
-        );
-      }
-    }
+    const transfer = await this.#watches.of(id).end(onProgress, signal);
+    if (transfer.state === "done") return transfer;
+    throw new RequestError(transfer.error ?? `the transfer was ${transfer.state}`, false, transfer.code ?? undefined);
   }
 
   /** In a browser: the file at a finished transfer's `path`, or all files of that folder. */

@@ -2,7 +2,7 @@
 
 import { type Answer, type api, ClosedError, CodedError, fromHex, RequestError } from "tom-protocol";
 import type { Backend, Name, Notice } from "../backend.js";
-import { pause, pauseUntil } from "../link.js";
+import { pause, pauseUntil, unlessAborted } from "../link.js";
 import { type Access, Connection, failureIn, findNode } from "./connection.js";
 import { Listener } from "./listener.js";
 
@@ -15,21 +15,13 @@ const STOP_MS = 2_000;
 
 /** One connection carries any number of these at a time. */
 const IS_MULTIPLEXED = /^(accept|call|connect|reply|stream_.*)$/;
+/** So it does of these, from {@link API_OF_WAITING_FILES} on. */
+const IS_OF_FILES = /^(get_file|offers|send_file|transfer_status)$/;
+const API_OF_WAITING_FILES = 6;
 /** These wait for other nodes or for a whole file, and would hold up the requests behind them. */
 const IS_SLOW = /^(anchor|deposit|dial|fetch_file|find|post_file|set_anchor)$/;
 /** These have no answer or many, which would be taken for those of other requests. */
 const IS_OF_THE_CONNECTION = /^(auth|broadcasts|events|follow|listen|multiplex|send|stop|taken)$/;
-
-/** Ends only the wait. */
-function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (!signal) return work;
-  return new Promise((resolve, reject) => {
-    const abort = () => reject(signal.reason);
-    if (signal.aborted) abort();
-    signal.addEventListener("abort", abort);
-    void work.then(resolve, reject).finally(() => signal.removeEventListener("abort", abort));
-  });
-}
 
 class LocalNode implements Backend {
   address = "";
@@ -42,6 +34,7 @@ class LocalNode implements Backend {
   /** Services and subscriptions end with the connection that has asked for them. */
   #main!: Connection;
   #multiplexed!: Connection;
+  #api = 0;
   #tags = 0;
   #closed: ClosedError | undefined;
   /** A node that stops during `start` makes that throw instead. */
@@ -60,6 +53,7 @@ class LocalNode implements Backend {
     this.#main = await this.#openLasting();
     const version = await this.#main.ask<{ api: number }>({ do: "version" });
     if (version.api < LEAST_API) throw new CodedError("the node is older than release 0.5", { code: "unsupported" });
+    this.#api = version.api;
     this.address = (await this.#main.ask<api.Status>({ do: "status" })).address;
     this.#multiplexed = await this.#follow("multiplex", (line: { tag: number; reply: never }) => {
       const [caller, failure] = [this.#callers.get(line.tag), failureIn(line)];
@@ -78,7 +72,8 @@ class LocalNode implements Backend {
     if (this.#closed) throw this.#closed;
     if (IS_OF_THE_CONNECTION.test(request.do))
       throw new RequestError(`\`${request.do}\` is only for a connection of your own`, true, "unreadable");
-    if (IS_MULTIPLEXED.test(request.do)) return this.#askWithTag(request, signal);
+    const isOfFiles = IS_OF_FILES.test(request.do) && this.#api >= API_OF_WAITING_FILES;
+    if (IS_MULTIPLEXED.test(request.do) || isOfFiles) return this.#askWithTag(request, signal);
     if (IS_SLOW.test(request.do) || ("wait" in request && request.wait)) return this.#askApart(request, signal);
     return unlessAborted(request.do === "submit" ? this.#submit(request, signal) : this.#main.ask(request), signal);
   }
