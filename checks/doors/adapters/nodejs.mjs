@@ -1,5 +1,7 @@
 /** The door Node.js: `nodejs.mjs FOLDER LISTEN SECRET`. */
 
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
 
@@ -13,6 +15,25 @@ let removeHandler;
 function handleWith(next) {
   job = next;
   removeHandler ??= tom.onMessage((message) => job(message));
+}
+
+async function moveFiles({ source, into }) {
+  const names = await readdir(source);
+  const other = await connect(await tom.invite(), { listen: "127.0.0.1:0" });
+  const send = async (name) => tom.files.done((await tom.files.offer(other.address, join(source, name))).id);
+  const getAll = async () => {
+    const accepted = [];
+    for await (const { id } of other.files.offers()) {
+      if (accepted.push(await other.files.accept(id, into)) === names.length) break;
+    }
+    return Promise.all(accepted.map(({ id }) => other.files.done(id)));
+  };
+  const began = process.cpuUsage();
+  const ends = await Promise.all([Promise.all(names.map(send)), getAll()]);
+  const { user, system } = process.cpuUsage(began);
+  await other.close();
+  const [sent, got] = ends.map((all) => new Set(all.map(({ path }) => path)).size);
+  return { sent, got, cpu_s: (user + system) / 1e6 };
 }
 
 const orders = {
@@ -47,6 +68,7 @@ const orders = {
     tom.call(service, Buffer.from(hex, "hex"), { to, grant, timeout_ms: deadline_ms }),
   send_file: ({ to, path }) => tom.files.offer(to, path),
   get_file: ({ transfer, into }) => tom.files.accept(transfer, into),
+  move_files: moveFiles,
   transfers: () => tom.files.list(),
 };
 

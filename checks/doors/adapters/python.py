@@ -3,7 +3,9 @@
 import asyncio
 import json
 import sys
+import time
 from contextlib import suppress
+from pathlib import Path
 from typing import Any
 
 from tom_protocol import Client, CodedError
@@ -18,6 +20,25 @@ async def take_and_stop(node: Client) -> str:
         await asyncio.sleep(0.3)
     await closing
     return str(message.text)
+
+
+async def move_files(node: Client, source: Path, into: Path) -> object:
+    paths = list(source.iterdir())
+    async with Client(listen="127.0.0.1:0", join=await node.invite()) as other:
+
+        async def send(path: Path) -> Path:
+            return await (await node.send_file(other.address, path)).wait_delivered()
+
+        async def get_all() -> list[Path]:
+            offers, accepted = other.offers(), []
+            for _ in paths:
+                accepted.append(await anext(offers))
+                await accepted[-1].accept(into)
+            return await asyncio.gather(*(it.wait_delivered() for it in accepted))
+
+        began = time.process_time()
+        sent, got = await asyncio.gather(asyncio.gather(*map(send, paths)), get_all())
+        return {"sent": len(set(sent)), "got": len(set(got)), "cpu_s": time.process_time() - began}
 
 
 async def obey(node: Client, order: Any) -> object:
@@ -45,6 +66,8 @@ async def obey(node: Client, order: Any) -> object:
             await node.call_service(order["service"], data, to=order["to"], grant=order.get("grant"), timeout=timeout)
         case "send_file":
             return {"id": (await node.send_file(order["to"], order["path"])).id.hex()}
+        case "move_files":
+            return await move_files(node, Path(order["source"]), Path(order["into"]))
         case _:
             return await node.call(order)
     return None
