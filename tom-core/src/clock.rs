@@ -140,6 +140,12 @@ impl Clock {
         Some(unix.as_secs().saturating_add(now.since(at).as_secs()))
     }
 
+    pub(crate) fn unix_millis(&self, now: Instant) -> Option<u64> {
+        let (at, unix) = self.set?;
+        let base = unix.as_secs().saturating_mul(1_000);
+        Some(base.saturating_add(now.since(at).as_millis()))
+    }
+
     /// The moment when wall time reaches `unix` seconds, if wall time is known.
     pub(crate) fn when(&self, unix: u64) -> Option<Instant> {
         let (at, base) = self.set?;

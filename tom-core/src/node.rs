@@ -287,7 +287,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// No present session carries a command any more. Spec DEV-24.
     #[doc(hidden)]
     pub fn bar_sessions(&mut self, now: Instant) {
-        self.world().session.state.last_command = crate::session::LastCommand::barring_all(now);
+        self.world().session.state.last_command.bar_all(now);
     }
 
     /// Whether a contact is known to be a small device. Spec DEV-1.

@@ -104,6 +104,7 @@ pub(crate) struct Message {
     pub(crate) class: Class,
     pub(crate) trace: bool,
     pub(crate) expiry: u32,
+    pub(crate) issued: IfHeap<crate::session::Issued>,
     /// The attempt the next transmission carries.
     pub(crate) attempt: u8,
     /// Transmissions made, over all envelopes.

@@ -8,7 +8,7 @@ use crate::crypto::noise::Reopen;
 use crate::flow::IfHeap;
 use crate::identity::PublicKey;
 use crate::record::{RecordReader, RecordWriter};
-use crate::session::{Cover, Recover};
+use crate::session::{Cover, Issued, Recover};
 use crate::time::{Instant, Past};
 use crate::wire::port::PortHeader;
 use crate::wire::{Class, Handle, MessageId, Reference, Secret, Sid, TooShort};
@@ -25,6 +25,8 @@ const HYBRID: u8 = 8;
 /// Above the class of an outgoing message stand two bits for its policy, which are 0 if it has none, and then this one.
 const POLICY_SHIFT: u8 = 2;
 const WAS_CLASSICAL: u8 = 1 << 4;
+/// The next bit says that the time of issue follows the port.
+const HAS_ISSUED: u8 = 1 << 5;
 
 fn cover_bits(cover: IfHeap<Cover>) -> u8 {
     let Some(&Cover {
@@ -63,13 +65,17 @@ pub(crate) fn write_message(
     let header = message.port.header();
     let purpose = header.map_or(u8::from(message.purpose == Purpose::Protocol), |_| FOR_PORT);
     let sid = message.session.unwrap_or(Sid([0; 4]));
-    let class = message.class as u8 | cover_bits(message.cover);
+    let issued = message.issued.get().filter(|it| **it != Issued::UNKNOWN);
+    let class = message.class as u8 | cover_bits(message.cover) | issued.map_or(0, |_| HAS_ISSUED);
     w.put(&[purpose, class, u8::from(message.trace)])?;
     w.put(&message.expiry.to_le_bytes())?
         .put(&message.secret.0)?
         .put(&sid.0)?;
     if let Some(header) = header {
         w.put(&header.to_bytes())?;
+    }
+    if let Some(issued) = issued {
+        w.put(&issued.0.to_le_bytes())?;
     }
     match &message.recover {
         Recover::Seal(decrypt_own) => {
@@ -106,6 +112,7 @@ pub(crate) struct RestoredMessage<'a> {
     pub(crate) class: Class,
     pub(crate) trace: bool,
     pub(crate) expiry: u32,
+    pub(crate) issued: Issued,
     pub(crate) secret: Secret,
     pub(crate) session: Option<Sid>,
     pub(crate) recover: Recover,
@@ -133,6 +140,11 @@ pub(crate) fn read_message(bytes: &[u8]) -> Option<RestoredMessage<'_>> {
     } else {
         None
     };
+    let issued = if cfg!(feature = "heap") && class_bits & HAS_ISSUED != 0 {
+        Issued(r.u32()?).restored()
+    } else {
+        Issued::UNKNOWN
+    };
     let recover = match r.u8()? {
         1 => Recover::Seal(Reopen::import(&r.array()?)),
         2 => {
@@ -154,6 +166,7 @@ pub(crate) fn read_message(bytes: &[u8]) -> Option<RestoredMessage<'_>> {
         cover: IfHeap::new(cover_of(class_bits)),
         trace,
         expiry,
+        issued,
         secret,
         session,
         recover,

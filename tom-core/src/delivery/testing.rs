@@ -59,6 +59,7 @@ pub(super) fn message(n: u8) -> Message {
         class: Class::Normal,
         trace: false,
         expiry: 1_000,
+        issued: crate::flow::IfHeap::default(),
         attempt: 0,
         sends: 0,
         out_link: None,

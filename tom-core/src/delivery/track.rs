@@ -54,6 +54,7 @@ impl Messages<'_> {
             class: request.class,
             trace: request.trace,
             expiry: request.expiry,
+            issued: request.issued,
             attempt: 0,
             sends: carried.sends,
             out_link: carried.link.map(OutLink::new),
@@ -131,7 +132,7 @@ impl Messages<'_> {
         cx.out.pool.copy_out(message.envelope, buf)?;
         let content = session::Sessions::decrypt_own::<C>(buf, &message.recover, &recipient)?;
         session::take_mark(IfHeap::new(true), buf.get_mut(content.start));
-        let len = session::without_deadline(buf.get_mut(content.clone())?);
+        let len = session::without_trailer(buf.get_mut(content.clone())?);
         let content_len = self.rewrap(cx, idx, content.start..content.start + len)?;
         let message = self.outbox.get(idx)?;
         Some(SealRequest {
@@ -140,6 +141,7 @@ impl Messages<'_> {
             class: message.class,
             trace: message.trace,
             expiry: message.expiry,
+            issued: message.issued,
             wants_ack: true,
             #[cfg(feature = "open")]
             prekey: None,

@@ -8,8 +8,9 @@ use crate::api::DeliveryId;
 use crate::bounded::Idx;
 use crate::crypto::Suite;
 use crate::delivery::{Found, Purpose, RetryCause};
+use crate::flow::Outgoing;
 use crate::identity::Keys;
-use crate::session::{CAN_OWN_DEVICES, ContactRef};
+use crate::session::{CAN_OWN_DEVICES, ContactRef, Issued};
 use crate::wire::{Class, ContentKind, Reference};
 
 /// The start of the PAD that declines a command. Its id follows.
@@ -64,14 +65,31 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
+    /// Any recipient may turn out to be a device. Spec DEV-28.
+    #[inline]
+    pub(super) fn issue(&self, to: ContactRef, purpose: Purpose) -> Option<Issued> {
+        let config = self.cx.config;
+        if !config.serves_devices() || config.is_device || purpose != Purpose::Application {
+            return None;
+        }
+        let queue = Outgoing::to(self.session.contacts.get(to)?)?;
+        let unsettled = queue.newest_issued(&self.delivery.outbox);
+        let now = self.cx.clock.unix_millis(self.cx.now)?;
+        Some(Issued::new(now, unsettled.unwrap_or_default()))
+    }
+
     /// Drops a command without a proof, and tells its sender to go on with the next.
     pub(crate) fn decline(&mut self, id: DeliveryId) -> Option<()> {
         let idx = self.delivery.inbox.find(&id.to_bytes())?;
         let entry = (self.delivery).remove_from_inbox(&mut self.cx, &mut self.session, idx)?;
-        let sender = self.session.contacts.get(entry.contact)?.key;
+        self.send_decline(entry.contact, id.reference)
+    }
+
+    pub(super) fn send_decline(&mut self, to: ContactRef, id: Reference) -> Option<()> {
+        let sender = self.session.contacts.get(to)?.key;
         let mut body = [0; FAIL.len() + Reference::LEN];
         *body.first_chunk_mut()? = *FAIL;
-        *body.last_chunk_mut()? = id.reference.0;
+        *body.last_chunk_mut()? = id.0;
         let notice = Post {
             to: sender,
             kind: ContentKind::Pad,

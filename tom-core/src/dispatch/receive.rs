@@ -280,6 +280,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         };
         // A new counter does not mean a new message: another envelope of it may have arrived.
         let seen = self.delivery.identify(&mut receipt);
+        if decrypted.is_overtaken && matches!(seen, Seen::No) {
+            self.send_decline(receipt.contact, receipt.id);
+            return Err(DropReason::TooOld.into());
+        }
         let step = self.deduplicate(&receipt, seen, bytes, decrypted.content, trace);
         if is_used(step) {
             self.cx.send_taken(arrival.link, arrival.reference);

@@ -96,6 +96,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             prekey: None,
             cover: Purpose::Protocol.cover(self.cx.config, None),
             pair_key: IfHeap::default(),
+            issued: IfHeap::default(),
         };
         let sealed = self.seal(request);
         crypto::scrub();

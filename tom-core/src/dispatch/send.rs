@@ -130,6 +130,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             class: post.class,
             trace: post.trace,
             expiry,
+            issued: IfHeap::new(self.issue(contact, post.purpose).unwrap_or_default()),
             wants_ack: true,
             #[cfg(feature = "open")]
             prekey: None,

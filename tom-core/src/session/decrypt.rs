@@ -44,6 +44,8 @@ pub(crate) struct DecryptedData {
     pub(crate) sid: Sid,
     /// Whether this message was the first to show that the peer has our RESP.
     pub(crate) confirmed: bool,
+    /// It is a command from the owner's records, and a later one has run. Spec DEV-28.
+    pub(crate) is_overtaken: bool,
     pub(crate) was_always_hybrid: IfHeap<bool>,
 }
 
@@ -246,10 +248,10 @@ impl Sessions<'_> {
         let was_always_hybrid = take_mark(session.is_hybrid, body.first_mut());
         admit(&mut self.contacts, session, body)?;
         let contact = session.contact;
-        let mut len = body.len();
+        let (mut len, mut is_overtaken) = (body.len(), false);
         if self.contacts.is_owner(config, contact) {
             // That reason makes the owner begin a new session.
-            len =
+            (len, is_overtaken) =
                 (self.state.last_command.take(now, session, n, body)).ok_or(DropReason::TooOld)?;
         }
         if session.shows_reset(n)
@@ -271,6 +273,7 @@ impl Sessions<'_> {
             sid,
             was_always_hybrid,
             confirmed: !was_open,
+            is_overtaken,
         })
     }
 

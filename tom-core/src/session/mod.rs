@@ -23,7 +23,7 @@ mod restore;
 mod seal;
 mod state;
 
-pub(crate) use commands::{CAN_OWN_DEVICES, LastCommand, without_deadline};
+pub(crate) use commands::{CAN_OWN_DEVICES, Issued, LastCommand, without_trailer};
 pub(crate) use contact::{Contact, ContactRef, Contacts};
 pub(crate) use cover::{Cover, LentKey, PairKeys, Pairing, Sealing, take_mark};
 pub(crate) use decrypt::Decrypted;

@@ -49,6 +49,7 @@ impl Sessions<'_> {
             prekey: None,
             cover: IfHeap::default(),
             pair_key: IfHeap::default(),
+            issued: IfHeap::default(),
         };
         self.seal_one_off::<K, C>(cx, me, request)
     }

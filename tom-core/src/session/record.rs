@@ -2,7 +2,7 @@
 
 use super::keys::{RxChain, TxChain};
 use super::{
-    Contact, ContactRef, Handshake, PARKED, SESSION_GRACE, SESSION_LIFE, Session, Sessions,
+    Contact, ContactRef, Handshake, Issued, PARKED, SESSION_GRACE, SESSION_LIFE, Session, Sessions,
 };
 use crate::crypto::{Key, Suite};
 use crate::flow::IfHeap;
@@ -36,12 +36,16 @@ const HYBRID: u8 = 1 << 5;
 /// The peer is a device of this node. Spec DEV-25.
 const HAS_DEADLINES: u8 = 1 << 6;
 
+/// This node is a device, and the time of issue of its last command follows the ids. Spec DEV-28.
+const HAS_ISSUED: u8 = 1 << 7;
+
 /// A session read back, before it has a contact.
 pub(crate) struct Restored {
     pub(crate) peer: PublicKey,
     pub(crate) chosen: bool,
     pub(crate) session: Session,
     pub(crate) known: Known,
+    pub(crate) issued: Issued,
 }
 
 impl Sessions<'_> {
@@ -67,7 +71,8 @@ impl Sessions<'_> {
         session.awaited = session.awaited.or(Some((version, session.reserving)));
         let peer = self.contacts.get(session.contact)?;
         let created = unix.saturating_sub(session.age(now).as_secs());
-        let len = write(self.sessions.get(idx)?, peer, created, known, now, out).ok()?;
+        let delivered = (known, self.state.last_command.issued);
+        let len = write(self.sessions.get(idx)?, peer, created, delivered, now, out).ok()?;
         Some((len, version))
     }
 
@@ -121,7 +126,7 @@ fn write(
     session: &Session,
     peer: &Contact,
     created: u64,
-    known: &Known,
+    (known, issued): (&Known, Issued),
     now: Instant,
     out: &mut [u8],
 ) -> Result<usize, TooShort> {
@@ -143,6 +148,8 @@ fn write(
         } else {
             0
         };
+    let has_issued = issued != Issued::UNKNOWN;
+    let bits = bits | if has_issued { HAS_ISSUED } else { 0 };
     let terms = RespPayload {
         sid: session.peer_sid,
         terms: session.peer,
@@ -162,6 +169,9 @@ fn write(
     w.put(&[u8::try_from(known.len()).unwrap_or(0)])?;
     for id in known {
         w.put(&id.0)?;
+    }
+    if has_issued {
+        w.put(&issued.0.to_le_bytes())?;
     }
     let len = session.rx.export(now, w.remaining()).ok_or(TooShort)?;
     w.space(len)?;
@@ -200,6 +210,7 @@ pub(crate) fn read<C: Suite>(bytes: &[u8], now: Instant, unix: u64) -> Option<Re
         let id = Reference(r.array()?);
         let _another_build_knew_more = known.push(id);
     }
+    let issued = Issued(if bits & HAS_ISSUED == 0 { 0 } else { r.u32()? });
     let rx = RxChain::import(r.rest(), now)?;
     let age = Span::from_secs(unix.saturating_sub(created.as_secs()));
     let session = Session {
@@ -233,6 +244,7 @@ pub(crate) fn read<C: Suite>(bytes: &[u8], now: Instant, unix: u64) -> Option<Re
     Some(Restored {
         peer,
         chosen: bits & WITH_STRANGER == 0,
+        issued,
         session,
         known,
     })

@@ -1,7 +1,7 @@
 //! Crash recovery of a session: it resumes from its record, and reserves new counters before it sends.
 //! Spec: driver, "Records"; session, "Records put back".
 
-use super::{LastCommand, SESSION_LIFE, Sessions, record};
+use super::{SESSION_LIFE, Sessions, record};
 use crate::context::{BAD, Context, Step};
 use crate::crypto::Suite;
 use crate::error::Refusal;
@@ -25,6 +25,8 @@ impl Sessions<'_> {
             for id in restored.known.iter().rev() {
                 on_delivered(restored.session.contact.handle, *id);
             }
+            let last = &mut self.state.last_command;
+            last.issued = last.issued.or_later(restored.issued);
         }
         #[cfg(feature = "records")]
         if let Some(restored) = restored.as_ref().filter(|_| unix.is_none()) {
@@ -55,7 +57,7 @@ impl Sessions<'_> {
             return Err(BAD.into());
         }
         // Its age would rest on the gateway's word. Spec DEV-24.
-        self.state.last_command = LastCommand::barring_all(cx.now);
+        self.state.last_command.bar_all(cx.now);
         // The next block of counters has to be durable before the first of them is used.
         self.persist(cx, sid);
         Ok(None)

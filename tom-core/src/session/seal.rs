@@ -1,6 +1,6 @@
 //! Seals plaintext into envelopes. Spec: session, "0-RTT" and "Transport".
 
-use super::commands::{CAN_OWN_DEVICES, DEADLINE_LEN, put_deadline};
+use super::commands::{CAN_OWN_DEVICES, Issued, TRAILER_LEN, put_trailer};
 use super::{ContactRef, Cover, LentKey, Me, Offered, Sealing, Sessions, own_terms};
 use crate::config::{CARRIED_BY_ALL, Settings};
 use crate::crypto::noise::{self, Reopen};
@@ -25,6 +25,7 @@ pub(crate) struct SealRequest {
     pub(crate) class: Class,
     pub(crate) trace: bool,
     pub(crate) expiry: u32,
+    pub(crate) issued: IfHeap<Issued>,
     /// The content asks for an ACK and counts against the session's window.
     pub(crate) wants_ack: bool,
     /// The prekey for a 0-RTT message. Without one, the identity key is used. Spec PRE-5.
@@ -190,9 +191,9 @@ impl Sessions<'_> {
         content_len: usize,
     ) -> Option<Sid> {
         let session = self.sending(now, config, at)?;
-        let deadline = usize::from(CAN_OWN_DEVICES && session.has_deadlines) * DEADLINE_LEN;
+        let trailer = usize::from(CAN_OWN_DEVICES && session.has_deadlines) * TRAILER_LEN;
         let fits =
-            content_len + deadline + 29 + TAG_LEN <= session.peer.max_envelope.bytes() as usize;
+            content_len + trailer + 29 + TAG_LEN <= session.peer.max_envelope.bytes() as usize;
         fits.then_some(session.sid)
     }
 
@@ -237,8 +238,9 @@ impl Sessions<'_> {
         let too_long = too_long(scratch.len(), at + TAG_LEN);
         if CAN_OWN_DEVICES && session.has_deadlines {
             let deadline = session.deadline(now, unix, request.expiry);
+            let issued = request.issued.get().copied().unwrap_or_default();
             request.content_len =
-                put_deadline(scratch, request.content_len, deadline).ok_or(too_long)?;
+                put_trailer(scratch, request.content_len, issued, deadline).ok_or(too_long)?;
         }
         let end = at + request.content_len;
         if end + TAG_LEN > scratch.len() {

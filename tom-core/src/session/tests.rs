@@ -44,6 +44,7 @@ fn request(contact: ContactRef, content_len: usize) -> SealRequest {
     SealRequest {
         cover: IfHeap::default(),
         pair_key: IfHeap::default(),
+        issued: IfHeap::default(),
         contact,
         content_len,
         class: Class::Normal,

@@ -177,6 +177,12 @@ fn a_copied_owner_sends_no_old_command() {
     tell_each(Story::owner_from_a_copy);
 }
 
+/// DEV-28.
+#[test]
+fn a_device_declines_the_old_commands_of_an_owners_snapshot() {
+    tell_each(Story::owner_from_a_snapshot);
+}
+
 /// DEV-10.
 #[test]
 fn a_command_whose_handler_was_never_called_is_not_proven() {

@@ -98,6 +98,9 @@ impl Story {
             10 => self.reports_around_an_outage(),
             11 => self.forgetful_owner(),
             12 => self.gateway_put_back(),
+            13 if self.world.firmware.model.has_flash && self.commands.len().is_multiple_of(2) => {
+                self.owner_from_a_snapshot()
+            }
             13 => self.owner_from_a_copy(),
             _ => self.hostile_gateway(),
         }

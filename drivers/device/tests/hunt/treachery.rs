@@ -54,6 +54,16 @@ impl Story {
     /// The copy has a command that has run since, and so have many later ones.
     pub(super) fn owner_from_a_copy(&mut self) {
         self.note("the owner starts from a copied folder");
+        self.put_owner_back(true);
+    }
+
+    /// The same, but only the device can tell, from its flash.
+    pub(super) fn owner_from_a_snapshot(&mut self) {
+        self.note("the owner starts from a snapshot of its disk");
+        self.put_owner_back(false);
+    }
+
+    fn put_owner_back(&mut self, is_copy: bool) {
         self.calm_down();
         self.command(0, b'.', None);
         let copy = self.world.computers[OWNER].disk.clone();
@@ -61,9 +71,12 @@ impl Story {
             self.command(0, b'.', None);
         }
         self.calm_down();
+        if !is_copy {
+            self.world.firmware.cut_power(self.world.now);
+        }
         let owner = &mut self.world.computers[OWNER];
         owner.stop();
-        (owner.disk, owner.is_copy) = (copy, true);
+        (owner.disk, owner.is_copy) = (copy, is_copy);
         self.world.start(OWNER);
     }
 

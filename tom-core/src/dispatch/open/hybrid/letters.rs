@@ -86,6 +86,7 @@ impl<K: Keys, C: Suite> Letters<'_, '_, K, C> {
             prekey: None,
             cover: IfHeap::default(),
             pair_key: IfHeap::default(),
+            issued: IfHeap::default(),
         };
         let sealed = self
             .session
