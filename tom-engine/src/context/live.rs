@@ -26,6 +26,9 @@ const LOOSE_LIFETIME: Span = Span::from_secs(5);
 /// A frame without a proof for this long is taken for lost, and not for waiting in a queue.
 const IN_QUEUE: Span = Span::from_millis(700);
 const MAX_LOOSE_PER_PEER: usize = 16;
+/// What was sent within this time and is proven already allows as many extra frames. So their number doubles in each
+/// round trip, as in TCP's slow start, until queues have made that half as long as this.
+const CREDIT_FOR: Span = Span::from_millis(300);
 /// This many frames may be under way to each peer, however many others have.
 const ALWAYS_ALLOWED: u32 = 2;
 /// A peer's frames may take so many times what all flights leave free. For one peer alone that is three quarters of the
@@ -57,13 +60,30 @@ struct Flight {
     payload: Vec<u8>,
 }
 
+/// Which limits a loose frame counts against.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Allowance {
+    Fixed,
+    /// The same, and its proof allows an extra one.
+    Earning,
+    /// It is beyond the fixed limits, and allowed by proofs.
+    Extra,
+}
+
 #[derive(Debug)]
 struct Loose {
+    allowance: Allowance,
     id: MessageId,
     to: PublicKey,
     len: usize,
     sent: Instant,
     end: Instant,
+}
+
+impl Loose {
+    fn is_extra(&self) -> bool {
+        self.allowance == Allowance::Extra
+    }
 }
 
 /// A part of the core's outbox.
@@ -74,18 +94,18 @@ struct Usage {
 }
 
 impl Usage {
-    const fn blocks_of(payload: &[u8]) -> u32 {
-        (payload.len() / BLOCK_LEN + 1) as u32
+    const fn blocks_of(len: usize) -> u32 {
+        (len / BLOCK_LEN + 1) as u32
     }
 
-    const fn add(&mut self, payload: &[u8]) {
+    const fn add(&mut self, len: usize) {
         self.frames += 1;
-        self.blocks += Self::blocks_of(payload);
+        self.blocks += Self::blocks_of(len);
     }
 
-    const fn remove(&mut self, payload: &[u8]) {
+    const fn remove(&mut self, len: usize) {
         self.frames = self.frames.saturating_sub(1);
-        self.blocks = self.blocks.saturating_sub(Self::blocks_of(payload));
+        self.blocks = self.blocks.saturating_sub(Self::blocks_of(len));
     }
 
     const fn is_below(self, limit: Self) -> bool {
@@ -102,6 +122,8 @@ pub(crate) struct Live {
     limit: Usage,
     /// Oldest first.
     loose: VecDeque<Loose>,
+    /// The latest proven ones that allow extra frames, newest first.
+    credit: VecDeque<Loose>,
     max_loose: usize,
     max_burst: usize,
 }
@@ -155,7 +177,8 @@ impl Live {
     }
 
     fn count_loose(&self, peer: &PublicKey) -> usize {
-        self.loose.iter().filter(|frame| frame.to == *peer).count()
+        let own = self.loose.iter().filter(|frame| frame.to == *peer);
+        own.filter(|frame| !frame.is_extra()).count()
     }
 
     /// Whether a peer may get one more loose frame that can wait. Half of its share stays for those that cannot.
@@ -165,19 +188,52 @@ impl Live {
 
     /// The same for all peers together. They share this node's uplink, where a burst would delay its messages.
     pub(crate) fn has_bulk_room(&self, now: Instant) -> bool {
-        // A quarter stays for frames that cannot wait.
-        if 4 * self.loose.len() >= 3 * self.max_loose {
+        if !self.leaves_a_quarter() {
             return false;
         }
         let newest_first = self.loose.iter().rev();
         let queued = newest_first.take_while(|frame| now.since(frame.sent) < IN_QUEUE);
-        queued.map(|frame| frame.len + OVERHEAD).sum::<usize>() < self.max_burst
+        let fixed = queued.filter(|frame| !frame.is_extra());
+        fixed.map(|frame| frame.len + OVERHEAD).sum::<usize>() < self.max_burst
+    }
+
+    /// Under which limits one more frame of a long series may go to a peer.
+    pub(crate) fn allowance_in_series(&self, peer: &PublicKey, now: Instant) -> Option<Allowance> {
+        if self.has_loose_room(peer) && self.has_bulk_room(now) {
+            return Some(Allowance::Earning);
+        }
+        let (mut all, mut own) = (Usage::default(), Usage::default());
+        for frame in self.loose.iter().filter(|frame| frame.is_extra()) {
+            all.add(frame.len);
+            if frame.to == *peer {
+                own.add(frame.len);
+            }
+        }
+        let mut credit = Usage::default();
+        for frame in &self.credit {
+            if frame.to == *peer && now.since(frame.sent) < CREDIT_FOR {
+                credit.add(frame.len);
+            }
+        }
+        // A peer gets as many as stay free.
+        let free = Usage {
+            frames: (self.max_loose as u32 / 2).saturating_sub(all.frames),
+            blocks: (self.limit.blocks / 2).saturating_sub(all.blocks),
+        };
+        let has_room = own.is_below(credit) && own.is_below(free) && self.leaves_a_quarter();
+        has_room.then_some(Allowance::Extra)
+    }
+
+    /// That stays for frames that cannot wait.
+    fn leaves_a_quarter(&self) -> bool {
+        4 * self.loose.len() < 3 * self.max_loose
     }
 
     /// Takes out the loose frame that has to make room for one to this peer. The oldest has had its first copy.
     fn evict_loose(&mut self, peer: &PublicKey) -> Option<Loose> {
         if self.count_loose(peer) >= MAX_LOOSE_PER_PEER {
-            let oldest = self.loose.iter().position(|frame| frame.to == *peer)?;
+            let is_own = |frame: &Loose| frame.to == *peer && !frame.is_extra();
+            let oldest = self.loose.iter().position(is_own)?;
             self.loose.remove(oldest)
         } else if self.loose.len() >= self.max_loose {
             self.loose.pop_front()
@@ -187,23 +243,33 @@ impl Live {
     }
 
     fn track(&mut self, id: MessageId, flight: Flight) {
-        self.total.add(&flight.payload);
+        self.total.add(flight.payload.len());
         let own = self.by_peer.entry(flight.peer).or_default();
-        own.add(&flight.payload);
+        own.add(flight.payload.len());
         self.flights.insert(id, flight);
+    }
+
+    fn settle_loose(&mut self, id: MessageId, is_proven: bool) -> Option<()> {
+        let at = self.loose.iter().position(|frame| frame.id == id)?;
+        let frame = self.loose.remove(at)?;
+        if is_proven && frame.allowance != Allowance::Fixed {
+            self.credit.truncate(self.max_loose - 1);
+            self.credit.push_front(frame);
+        }
+        Some(())
     }
 
     /// The core has a proof of a live message, or has given it up.
     pub(crate) fn note_settled(&mut self, id: MessageId, is_proven: bool, news: &mut News) {
         news.is_due = true;
         let Some(flight) = self.flights.remove(&id) else {
-            self.loose.retain(|frame| frame.id != id);
+            self.settle_loose(id, is_proven);
             news.has_more_room = true;
             return;
         };
-        self.total.remove(&flight.payload);
+        self.total.remove(flight.payload.len());
         let own = self.by_peer.entry(flight.peer).or_default();
-        own.remove(&flight.payload);
+        own.remove(flight.payload.len());
         if own.frames == 0 {
             self.by_peer.remove(&flight.peer);
         }
@@ -279,13 +345,20 @@ impl dyn Context + '_ {
 
     /// Sends a frame that may be lost.
     pub(crate) fn send_loose(&mut self, to: PublicKey, payload: &[u8]) {
-        if let Some(evicted) = self.live().evict_loose(&to) {
+        self.send_loose_under(Allowance::Fixed, to, payload);
+    }
+
+    pub(crate) fn send_loose_under(&mut self, allowance: Allowance, to: PublicKey, payload: &[u8]) {
+        if allowance != Allowance::Extra
+            && let Some(evicted) = self.live().evict_loose(&to)
+        {
             // Its first copy may still be in the core's queue.
             self.drain();
             self.recall_live(evicted.id);
         }
         if let Ok(Some(id)) = self.send_live(to, payload, Class::Normal) {
             let frame = Loose {
+                allowance,
                 id,
                 to,
                 len: payload.len(),

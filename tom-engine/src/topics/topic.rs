@@ -1,5 +1,7 @@
 //! What identifies a topic, and the frames that carry its id. Spec: topics, "Names".
 
+use alloc::vec::Vec;
+
 use tom_core::identity::PublicKey;
 
 use crate::Port;
@@ -45,9 +47,13 @@ impl Topic {
 
     /// Sends a frame that may be lost.
     pub(super) fn send(&self, cx: &mut dyn Context, to: PublicKey, frame: &Frame<'_>) {
+        cx.send_loose(to, &self.payload(frame));
+    }
+
+    pub(super) fn payload(&self, frame: &Frame<'_>) -> Vec<u8> {
         let mut payload = live_payload(Port::TOPICS, 0, 0);
         frame.write(&self.id, &mut payload);
-        cx.send_loose(to, &payload);
+        payload
     }
 
     pub(super) fn send_join(&self, cx: &mut dyn Context, to: PublicKey) {

@@ -355,12 +355,13 @@ impl Subscription {
                     queue.retain(|id| self.cache.has(id));
                 }
             }
-            while cx.live().has_loose_room(key)
-                && cx.live().has_bulk_room(now)
+            while !peer.to_send.is_empty()
+                && let Some(allowance) = cx.live().allowance_in_series(key, now)
                 && let Some(id) = peer.to_send.pop_front()
             {
                 if let Some(publication) = self.cache.get(&id) {
-                    self.topic.send(cx, *key, &Frame::Publish(publication));
+                    let payload = self.topic.payload(&Frame::Publish(publication));
+                    cx.send_loose_under(allowance, *key, &payload);
                 }
             }
             if is_time_to_name {

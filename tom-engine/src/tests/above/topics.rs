@@ -177,6 +177,21 @@ fn a_prompt_reader_gets_more_than_the_cache_holds() {
 }
 
 #[test]
+fn a_publisher_keeps_more_than_a_few_publications_in_flight() {
+    let mut net = ring();
+    let topic = net.subscribe(1..=2, &news());
+    let publish = request::Publish::new(topic.clone(), Hex(vec![b'x'; 50]));
+    let mut published = 0;
+    for _ in 0..100 {
+        while published < 1_500 && net.call(1, publish.clone()).is_ok() {
+            published += 1;
+        }
+        net.run_while(Span::from_millis(10), |_| true);
+    }
+    assert_eq!(net.read_all(2, &topic, &mut 0).len(), 1_500);
+}
+
+#[test]
 fn a_node_has_at_most_64_topics() {
     let mut net = ring();
     (0..64).for_each(|number| net.ok(6, request::Subscribe::new(format!("topic-{number}"))));
