@@ -13,6 +13,8 @@ import { promisify } from "node:util";
 
 export const PUBLIC = "198.51.100.2";
 export const FULL = !!process.env.TOM_FULL;
+/** Tests of many things at once have ten times as many in a full run. */
+export const SCALE = FULL ? 10 : 1;
 export const TOM = process.env.TOM ?? "target/debug/tom";
 export const run = promisify(execFile);
 

@@ -9,28 +9,10 @@ import { type TestContext, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { connect, type Message, type Tom } from "tom-sdk";
 import { attach } from "tom-sdk/local";
-import { folder, start, TOM, until } from "./helpers.js";
+import { folder, start, until } from "./helpers.js";
+import { running } from "./running.js";
 
 const timeout_ms = 60_000;
-
-/** A `tom node` that nobody listens to yet. */
-async function running(t: TestContext, ...flags: string[]) {
-  const data = folder();
-  const words = [
-    "--json",
-    "--data",
-    data,
-    "node",
-    "--no-lan",
-    "--no-port-mapping",
-    "--listen",
-    "127.0.0.1:0",
-    ...flags,
-  ];
-  const { child, lines } = start(t, TOM, words);
-  await until(() => lines.some((line) => line.includes('"ready"')));
-  return { data, child };
-}
 
 async function attached(t: TestContext, path: string): Promise<Tom> {
   const tom = await attach(path, { onStop: () => {} });
@@ -163,10 +145,10 @@ test("a running node is reached over TCP, if it shows its token", async (t) => {
   await assert.rejects(attach(wrong), /has taken the node's port/);
 });
 
-test("a program that only serves ends with an error when its node stops", async (t) => {
+test("a program that only serves ends with an error when its node stops for good", async (t) => {
   const { data, child } = await running(t);
   const source = `const { attach } = await import("${import.meta.resolve("tom-sdk/local")}");
-    await (await attach(${JSON.stringify(data)})).serve("echo", { onCall: ({ text }) => text });
+    await (await attach(${JSON.stringify(data)}, { reconnect_ms: 500 })).serve("echo", { onCall: ({ text }) => text });
     console.log("serving");`;
   const worker = start(t, process.execPath, ["--input-type=module", "--eval", source]);
   await until(() => worker.lines.includes("serving"));

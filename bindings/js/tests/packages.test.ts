@@ -11,7 +11,7 @@ import { folder, native, run, start, until } from "./helpers.js";
 
 /** Every visitor downloads these. In bytes, gzipped. The module may be 3 % larger than in the last release. */
 const MAX_MODULE = 689_000;
-const MAX_REST_OF_DEMO = 47_000;
+const MAX_REST_OF_DEMO = 49_500;
 
 const WORKSPACE = resolve("bindings/js");
 

@@ -6,7 +6,7 @@ import type { Page } from "playwright-core";
 import { connect as connectInNode } from "tom-sdk";
 import { Arrivals } from "../tom-sdk/src/tabs/arrivals.js";
 import { launch, openTab, serve, TEST_PAGE } from "./browsers.js";
-import { assertWithin, native, until } from "./helpers.js";
+import { assertWithin, native, SCALE, until } from "./helpers.js";
 
 declare global {
   var stalls: boolean[];
@@ -65,6 +65,31 @@ test("a frozen tab that holds the node is reported until it answers or closes, a
   await first.page.close();
   assert.equal(await asking, first.address);
   assert.deepEqual(await stallsOf(second), [true, false, true, false, true, false]);
+});
+
+test("a tab's sends and loops outlast the tab that has run the node", async (t) => {
+  const [context, url] = [await (await launch(t)).newContext(), await serve(t, TEST_PAGE)];
+  const [first, second] = [await openTab(context, url, []), await openTab(context, url, [])];
+  const later = await native(t, "127.0.0.1", "--no-slow-strangers");
+  const [sends, loops] = [300, 100 * SCALE];
+  const ends = second.page.evaluate(
+    async ({ to, sends, loops }) => {
+      const topic = await tom.subscribe("news");
+      const read = async () => (await topic[Symbol.asyncIterator]().next()).value.text;
+      const texts = Promise.all(Array.from({ length: loops }, read));
+      const ids = await Promise.all(Array.from({ length: sends }, () => tom.send(to, "hi", { timeout_ms: 120_000 })));
+      await topic.publish("proven");
+      return { proven: new Set(ids).size, texts: await texts };
+    },
+    { to: later.address, sends, loops },
+  );
+  await until(() => second.page.evaluate(async (all) => (await tom.request({ do: "outbox" })).length === all, sends));
+  // Its answer waits for the store, as those of the sends do.
+  await second.page.evaluate(() => tom.createGroup("club").then(() => {}));
+  await first.page.close();
+  await second.page.evaluate((invite) => tom.join(invite), later.invite);
+  assert.deepEqual(await ends, { proven: sends, texts: Array(loops).fill("proven") });
+  await until(() => later.heard().length === sends);
 });
 
 test("a request that a tab repeats is carried out only if it was lost", () => {

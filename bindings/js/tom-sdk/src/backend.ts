@@ -36,7 +36,7 @@ export type Name = Pick<Message, "from" | "id">;
 
 /**
  * What a node tells everybody who uses it. After `restarted`, it has no services, streams or subscriptions.
- * `closing` comes from `close`, before that waits for the handlers.
+ * `closing` comes from `close`, before that waits for the handlers. `lost` says that a running node has stopped.
  */
 export type Notice =
   | { closing: true }
@@ -44,12 +44,22 @@ export type Notice =
   | { confirmed: Name }
   | { event: api.Event }
   | { broadcast: Broadcast }
+  | { lost: "for now" | "for good" }
   | { restarted: true };
+
+/** A message that the outbox has taken. */
+export interface Accepted {
+  id: string;
+  /** The node's own answer with the state at the end of the wait. It gives nothing if the node stops first. */
+  answer?: Promise<api.State | undefined>;
+}
 
 export interface Backend {
   readonly address: string;
   readonly secret: Uint8Array;
   request<R extends api.Request>(request: R, signal?: AbortSignal): Promise<Answer<R>>;
+  /** Submits a message and asks for its end, if the node's events may skip. `wait_ms` is the time for both. */
+  send?(request: api.SubmitRequest, signal?: AbortSignal): Promise<Accepted>;
   /** Says that a port has a handler, if the node needs to know. */
   listen?(port: string | null): void;
   confirm(message: Name): void;

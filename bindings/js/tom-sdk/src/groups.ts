@@ -1,7 +1,8 @@
 import { type api, type Bytes, fromHex, RequestError, toHex } from "tom-protocol";
 import { readOptions, timeLimit } from "./arguments.js";
 import type { Files } from "./files.js";
-import { type Link, patiently, pause, unlessEnded, type Waiting } from "./link.js";
+import { afterRestart, type Link, patiently, pause, type Waiting } from "./link.js";
+import type { Pages } from "./pages.js";
 
 const LOOK_EVERY_MS = 50;
 
@@ -15,14 +16,19 @@ export interface Post extends api.Post {
 export class Group {
   readonly #link: Link;
   readonly #files: Files;
+  readonly #pages: Pages;
+  /** The furthest place at which a loop over the posts has ended. */
+  #endedAt = 0;
 
   constructor(
     link: Link,
     files: Files,
+    pages: Pages,
     readonly id: string,
   ) {
     this.#link = link;
     this.#files = files;
+    this.#pages = pages;
   }
 
   /** Invites somebody, who has a day to answer. Only the owner or an admin may invite. */
@@ -94,19 +100,25 @@ export class Group {
     );
   }
 
-  /** Yields the posts of the last day in the order of arrival, with this node's own, and then each new one. */
+  /**
+   * Yields the posts of the last day in the order of arrival, with this node's own, and then each new one. Without
+   * `after`, it goes on where the last loop over this object has ended.
+   */
   async *posts(options: { after?: number; signal?: AbortSignal } = {}): AsyncGenerator<Post, void> {
-    let { after = 0, signal } = readOptions(options, "after", "signal");
+    const { after = this.#endedAt, signal } = readOptions(options, "after", "signal");
+    let lastPlace: number | undefined;
     try {
-      for (;;) {
-        for (const post of await patiently(this.#link, { do: "posts", group: this.id, after, wait: true }, signal)) {
+      while (!signal?.aborted && !this.#link.closed.aborted) {
+        const request = { do: "posts", group: this.id, after: lastPlace ?? after } as const;
+        const page = await this.#pages.next(request, signal).catch((error) => afterRestart(error, this.#link, signal));
+        for (const post of page ?? []) {
           const data = fromHex(post.hex);
-          after = post.place;
+          lastPlace = post.place;
           yield { ...post, data, text: new TextDecoder().decode(data) };
         }
       }
-    } catch (error) {
-      unlessEnded(error, signal, this.#link.closed);
+    } finally {
+      this.#endedAt = Math.max(this.#endedAt, lastPlace ?? 0);
     }
   }
 }

@@ -13,6 +13,7 @@ interface Job {
   message: Message;
   pauseMs: number;
   retry?: ReturnType<typeof setTimeout>;
+  isRunning?: boolean;
   isHandled?: boolean;
 }
 
@@ -39,6 +40,12 @@ export class Inbox {
   close(): void {
     this.#isClosed = true;
     for (const job of this.#jobs.values()) clearTimeout(job.retry);
+  }
+
+  /** Drops the jobs that are not running. The node's next run hands them out again, perhaps to another program. */
+  withdraw(): void {
+    for (const port of this.#ports.values()) port.due.clear();
+    for (const job of this.#jobs.values()) if (!job.isRunning) this.remove(job.message);
   }
 
   add(message: Message): void {
@@ -89,6 +96,7 @@ export class Inbox {
       port.due.delete(job);
       clearTimeout(job.retry);
       if (job.isHandled) continue;
+      job.isRunning = true;
       try {
         await port.handler(job.message);
         job.isHandled = true;
@@ -98,6 +106,8 @@ export class Inbox {
         if (this.#isClosed || !this.#jobs.has(keyOf(job.message))) continue;
         job.retry = setTimeout(() => this.#queue(job), job.pauseMs);
         job.pauseMs = Math.min(2 * job.pauseMs, LONGEST_PAUSE_MS);
+      } finally {
+        job.isRunning = false;
       }
     }
     port.isBusy = false;

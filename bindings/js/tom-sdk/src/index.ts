@@ -15,6 +15,7 @@ export type { Options } from "./backend.js";
 export type { Files } from "./files.js";
 export type { Group, Post } from "./groups.js";
 export type { Room, RoomMessage, RoomOptions } from "./room/room.js";
+export { UnprovenError } from "./sends.js";
 export {
   type Call,
   type CallOptions,
@@ -25,5 +26,5 @@ export {
   type Stream,
   UnknownOutcomeError,
 } from "./services.js";
-export { connect, type SendOptions, type Tom, UnprovenError } from "./tom.js";
+export { connect, type SendOptions, type Tom } from "./tom.js";
 export type { Publication, Topic } from "./topics.js";

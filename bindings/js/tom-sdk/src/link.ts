@@ -22,7 +22,7 @@ export interface Link {
   finishBeforeClose(work: Promise<void>): void;
   /** Aborted once `close` has waited. */
   readonly closed: AbortSignal;
-  /** How often the node has moved to another tab. */
+  /** How often the node has restarted, or moved to another tab. */
   restarts(): number;
 }
 
@@ -32,7 +32,8 @@ export function untilRestart(link: Link): Link {
   return {
     ...link,
     async request(request, signal) {
-      if (link.restarts() !== restarts) throw new ClosedError("the tab that ran the node has closed");
+      if (link.restarts() !== restarts)
+        throw new ClosedError("the node has restarted, or the tab that ran it has closed");
       return link.request(request, signal);
     },
   };
@@ -82,7 +83,7 @@ export async function waitUntil(
   }
 }
 
-/** Repeats a request that changes nothing for as long as the node moves to another tab. */
+/** Repeats a request that changes nothing for as long as the node restarts or moves to another tab. */
 export async function patiently<R extends api.Request>(
   link: Link,
   request: R,
@@ -102,9 +103,9 @@ export function unlessEnded(error: unknown, ...signals: (AbortSignal | undefined
   if (!signals.some((signal) => signal?.aborted)) throw error;
 }
 
-/** After the error of a wait: rethrows it, unless the wait was ended or the node has moved to another tab. */
-export async function afterRestart(error: unknown, link: Link, signal: AbortSignal): Promise<void> {
+/** After the error of a wait: rethrows it, unless the wait was ended or the node is back. */
+export async function afterRestart(error: unknown, link: Link, signal: AbortSignal | undefined): Promise<void> {
   if (!(error instanceof ClosedError) || link.closed.aborted) return unlessEnded(error, signal, link.closed);
   // The notice `restarted` has come once the next node answers, and its listeners have asked it first.
-  await patiently(link, { do: "ports" });
+  await patiently(link, { do: "ports" }, signal).catch((error) => unlessEnded(error, signal, link.closed));
 }

@@ -1,4 +1,4 @@
-import { type api, type Bytes, CodedError, fromHex, RequestError, toBytes, toHex } from "tom-protocol";
+import { type api, type Bytes, ClosedError, CodedError, fromHex, RequestError, toBytes, toHex } from "tom-protocol";
 import { readOptions, timeLimit } from "./arguments.js";
 import { afterRestart, type Link, unlessEnded, untilRestart } from "./link.js";
 import { codeOfReleased } from "./tabs/released.js";
@@ -216,10 +216,17 @@ export async function serve(link: Link, service: string, options: ServeOptions &
   await renew();
   const ending = new AbortController();
   const unlisten = link.listen((notice) => {
-    if ("restarted" in notice) renew().catch(() => {});
+    if ("restarted" in notice) renew().catch(endUnlessStopped);
     // New callers are refused, and so can turn to another provider.
     if ("closing" in notice) close().catch(() => {});
   });
+  /** Another program may have taken the name, and its calls are not for this one. */
+  function endUnlessStopped(error: unknown): void {
+    if (error instanceof ClosedError || ending.signal.aborted) return;
+    console.error(`the service ${service} has ended:`, error);
+    ending.abort();
+    unlisten();
+  }
   async function accept(): Promise<void> {
     while (!ending.signal.aborted && !link.closed.aborted) {
       await link.request({ do: "accept", service }, ending.signal).then(
@@ -237,7 +244,10 @@ export async function serve(link: Link, service: string, options: ServeOptions &
     if (ending.signal.aborted) return;
     ending.abort();
     unlisten();
-    await link.request({ do: "unserve", service }).catch((error) => unlessEnded(error, link.closed));
+    await link.request({ do: "unserve", service }).catch((error) => {
+      // A service ends with its node.
+      if (!(error instanceof ClosedError)) unlessEnded(error, link.closed);
+    });
   }
   return { close };
 }

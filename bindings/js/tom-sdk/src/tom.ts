@@ -1,24 +1,16 @@
-import {
-  type Answer,
-  type api,
-  type Broadcast,
-  type Bytes,
-  CodedError,
-  IS_TAB,
-  type Message,
-  openDisk,
-  toHex,
-} from "tom-protocol";
+import { type Answer, type api, type Broadcast, type Bytes, IS_TAB, type Message, openDisk, toHex } from "tom-protocol";
 import { expectFunction, readOptions, timeLimit, wrongArgument } from "./arguments.js";
 import { type Backend, type Notice, type Options, startNode } from "./backend.js";
 import { Files } from "./files.js";
 import { Group } from "./groups.js";
 import { type Handler, Inbox } from "./inbox.js";
 import { type Link, patiently, pauseUntil, type Waiting, waitUntil } from "./link.js";
+import { Pages } from "./pages.js";
 import { enterRoom, type Room, type RoomOptions } from "./room/room.js";
+import { Sends } from "./sends.js";
 import * as services from "./services.js";
 import { shareNode } from "./tabs/shared.js";
-import { subscribe, type Topic } from "./topics.js";
+import { type Topic, Topics } from "./topics.js";
 
 /** A message's options. `port` has to be open at the recipient. With `trace`, relays name themselves to it. */
 export interface SendOptions
@@ -32,26 +24,11 @@ export interface SendOptions
 const readSendOptions = (options: SendOptions) =>
   readOptions(options, "port", "trace", "quiet", "automatic", "life_s", "require_hybrid", "timeout_ms", "signal");
 
-/**
- * A message has no proof of delivery yet. Unless the message has expired, the node keeps trying, so sending it again
- * creates a second message.
- */
-export class UnprovenError extends CodedError {
-  override name = "UnprovenError";
-
-  constructor(
-    readonly id: string,
-    readonly state: api.State,
-    reason?: string,
-  ) {
-    super(`no proof of delivery; the message's state is ${state}${reason ? `: ${reason}` : ""}`, {
-      code: state === "expired" ? "expired" : "unproven",
-    });
-  }
+function submission(to: string, data: string | Uint8Array, options: SendOptions): api.SubmitRequest {
+  const { timeout_ms, signal: _, ...fields } = readSendOptions(options);
+  return { ...fields, do: "submit", to, hex: toHex(data), wait_ms: timeLimit(timeout_ms) };
 }
 
-/** How many messages' states are remembered: twice as many as can be under way. */
-const MAX_STATES = 2_048;
 /** With the node's own 2 s, this fits into the 10 s that a container usually gets to stop. */
 const DRAIN_MS = 5_000;
 
@@ -61,8 +38,6 @@ export class Tom {
   readonly #listeners = new Set<(notice: Notice) => void>();
   readonly #ending = new AbortController();
   readonly #unfinished = new Set<Promise<void>>();
-  readonly #states = new Map<string, api.State>();
-  readonly #senders = new Map<string, () => void>();
   readonly #link: Link = {
     request: (request, signal) => this.request(request, signal),
     listen: (listener) => {
@@ -77,9 +52,11 @@ export class Tom {
     restarts: () => this.#restarts,
   };
   readonly #inbox = new Inbox(this.#link, (message) => this.#backend.confirm(message));
+  readonly #sends = new Sends(this.#link);
+  readonly #pages = new Pages(this.#link);
+  readonly #topics = new Topics(this.#link, this.#pages);
   #backend!: Backend;
   #restarts = 0;
-  #reasons: Promise<Map<string, string> | undefined> | undefined;
 
   private constructor(data: string) {
     this.files = new Files(this.#link, openDisk(data));
@@ -139,35 +116,17 @@ export class Tom {
   async send(to: string, data: string | Uint8Array, options: SendOptions = {}): Promise<string> {
     const { timeout_ms, signal } = readSendOptions(options);
     const until = performance.now() + timeLimit(timeout_ms);
-    const id = await this.submit(to, data, options);
-    const state = () => this.#states.get(id) ?? "pending";
-    if (!isSettled(state())) {
-      const { woken, wake } = pauseUntil(until, signal);
-      this.#senders.set(id, wake);
-      await woken;
-      this.#senders.delete(id);
-    }
-    if (state() === "delivered" || state() === "read") return id;
-    signal?.throwIfAborted();
-    throw new UnprovenError(id, state(), state() === "pending" ? await this.#reasonFor(id) : undefined);
-  }
-
-  /** Why a message waits. Sends that end together share one look at the outbox. */
-  async #reasonFor(id: string): Promise<string | undefined> {
-    this.#reasons ??= this.request({ do: "outbox" })
-      .then((outbox) => new Map(outbox.map((it) => [it.id, it.reason])))
-      .catch(() => undefined)
-      .finally(() => {
-        this.#reasons = undefined;
-      });
-    return (await this.#reasons)?.get(id);
+    const request = submission(to, data, options);
+    return this.#sends.follow(
+      () => this.#backend.send?.(request, signal) ?? this.request(request, signal),
+      until,
+      signal,
+    );
   }
 
   /** Puts a message into the outbox, waiting up to `timeout_ms` for room. Events report its progress. */
   async submit(to: string, data: string | Uint8Array, options: SendOptions = {}): Promise<string> {
-    const { timeout_ms, signal, ...fields } = readSendOptions(options);
-    const request = { ...fields, do: "submit", to, hex: toHex(data), wait_ms: timeLimit(timeout_ms) } as const;
-    return (await this.#link.request(request, signal)).id;
+    return (await this.request(submission(to, data, options), readSendOptions(options).signal)).id;
   }
 
   /**
@@ -225,7 +184,7 @@ export class Tom {
   }
 
   group(id: string): Group {
-    return new Group(this.#link, this.files, id);
+    return new Group(this.#link, this.files, this.#pages, id);
   }
 
   async createGroup(name: string): Promise<Group> {
@@ -235,12 +194,12 @@ export class Tom {
   /** Subscribes to `NAME`, or to `NAME@ADDRESS` if only that address may publish. A `secret` makes it private. */
   async subscribe(name: string, options: { secret?: string } = {}): Promise<Topic> {
     // A secret in the place of the options would make the topic public.
-    return subscribe(this.#link, name, readOptions(options, "secret").secret);
+    return this.#topics.subscribe(name, readOptions(options, "secret").secret);
   }
 
   /** Enters the room of a name and a secret, and reports who joins and who leaves. */
   room(name: string, options: RoomOptions): Promise<Room> {
-    return enterRoom(this.#link, this.address, name, options);
+    return enterRoom(this.#topics, this.#link.closed, this.address, name, options);
   }
 
   /** Offers a service that accepts calls and streams under a name. */
@@ -276,7 +235,7 @@ export class Tom {
     }
     this.#ending.abort();
     await this.#backend.close();
-    for (const wake of this.#senders.values()) wake();
+    this.#sends.end();
   }
 
   #hear(notice: Notice): void {
@@ -284,19 +243,12 @@ export class Tom {
     else if ("confirmed" in notice) this.#inbox.remove(notice.confirmed);
     else if ("restarted" in notice) this.#restarts++;
     else if ("closing" in notice) this.#inbox.close();
-    else if ("event" in notice && notice.event.event === "message") {
-      const { id, state } = notice.event;
-      this.#states.delete(id);
-      this.#states.set(id, state);
-      if (this.#states.size > MAX_STATES) this.#states.delete(this.#states.keys().next().value ?? id);
-      if (isSettled(state)) this.#senders.get(id)?.();
-    }
+    else if ("lost" in notice) this.#inbox.withdraw();
+    this.#sends.hear(notice);
     // Each in a turn of its own, so that one's exception costs the others nothing.
     for (const listener of this.#listeners) queueMicrotask(() => listener(notice));
   }
 }
-
-const isSettled = (state: api.State) => state === "delivered" || state === "read" || state === "expired";
 
 /** Starts a node, or finds the one in another tab, and joins by these invites. {@link Tom.online} waits for the network. */
 export async function connect(invites: string | string[] = [], options: Options = {}): Promise<Tom> {

@@ -1,14 +1,27 @@
-import { type Bytes, fromHex, toHex } from "tom-protocol";
-import { afterRestart, type Link, unlessEnded, type Waiting, waitUntil } from "./link.js";
+import { type api, type Bytes, ClosedError, fromHex, toHex } from "tom-protocol";
+import { afterRestart, type Link, patiently, unlessEnded, type Waiting, waitUntil } from "./link.js";
+import type { Pages } from "./pages.js";
+
+/** A publisher dates its publications in whole seconds. */
+const AGE_ERROR_MS = 1_000;
 
 export interface Publication {
   /** The address that signed the publication. */
   publisher: string;
   data: Bytes;
   text: string;
+  /** How long ago it was published, to about a second. Null if the node is of release 0.6 or earlier. */
+  age_ms: number | null;
+  /** Whether a later one of its publisher has come before it, or it may be a repetition after the node's restart. */
+  late: boolean;
+  /** How many publications are known to be lost just before it: on their way, or because this loop was too slow. */
+  missed: number;
 }
 
-/** A subscription. Iterating it yields the publications, with this node's own. Nothing in a topic is proven. */
+/**
+ * A subscription. Iterating it yields the publications, with this node's own. Loops that run together each get all of
+ * them, and a new loop goes on where the last has ended. Nothing in a topic is proven.
+ */
 export interface Topic extends AsyncIterable<Publication> {
   /** Publishes up to 16,384 bytes. In a topic that has an owner, pass the owner's `grant`. */
   publish(data: string | Uint8Array, grant?: string): Promise<void>;
@@ -19,40 +32,146 @@ export interface Topic extends AsyncIterable<Publication> {
   close(): Promise<void>;
 }
 
-export async function subscribe(link: Link, name: string, secret: string | undefined): Promise<Topic> {
-  const renew = () => link.request({ do: "subscribe", name, secret });
-  const { topic } = await renew();
-  const ending = new AbortController();
-  const unlisten = link.listen((notice) => {
-    if ("restarted" in notice) void renew().catch(() => {});
-  });
-  const peers = async (signal?: AbortSignal) =>
-    (await link.request({ do: "subscriptions" }, signal)).find((it) => it.topic === topic)?.peers ?? 0;
+/** One subscription at the node, for all who have subscribed with its name and secret. */
+interface Subscription {
+  users: number;
+  /** The topic's id, once the node has subscribed in its present run. */
+  ready: Promise<string>;
+  release(): Promise<void>;
+}
+
+/** How far a loop has read. */
+interface Cursor {
+  /** The run of the node, which numbers its places anew. */
+  restarts: number;
+  place: number;
+  /** When the newest publication so far was published, as a time of `Date.now()`. */
+  newestAt: number;
+  /** What was published before this time may have been read in an earlier run. */
+  repeatsUntil: number;
+}
+
+/** Moves a cursor over a publication that the node has handed out at the time `fetchedAt`. */
+function read(cursor: Cursor, it: api.Publication, fetchedAt: number): Publication {
+  // A node of release 0.6 has none of these, but numbers its places without gaps.
+  const skipped = cursor.place > 0 ? it.place - cursor.place - 1 : 0;
+  const { age_ms, late = false, missed = skipped }: Partial<api.Publication> = it;
+  const publishedAt = fetchedAt - (age_ms ?? 0);
+  cursor.place = it.place;
+  cursor.newestAt = Math.max(cursor.newestAt, publishedAt);
+  const data = fromHex(it.hex);
   return {
-    async publish(data, grant) {
-      await link.request({ do: "publish", topic, hex: toHex(data), grant });
-    },
-    peers: () => peers(),
-    waitForPeer: (options = {}) => waitUntil(peers, options, "awaits_peer", "no other subscriber was found"),
-    async close() {
-      if (ending.signal.aborted) return;
-      ending.abort();
-      unlisten();
-      await link.request({ do: "unsubscribe", topic }).catch((error) => unlessEnded(error, link.closed));
-    },
-    async *[Symbol.asyncIterator]() {
-      for (let after = 0; !ending.signal.aborted && !link.closed.aborted; ) {
-        try {
-          for (const it of await link.request({ do: "publications", topic, after, wait: true }, ending.signal)) {
-            const data = fromHex(it.hex);
-            after = it.place;
-            yield { publisher: it.publisher, data, text: new TextDecoder().decode(data) };
-          }
-        } catch (error) {
-          await afterRestart(error, link, ending.signal);
-          after = 0;
-        }
-      }
-    },
+    publisher: it.publisher,
+    data,
+    text: new TextDecoder().decode(data),
+    age_ms: age_ms === undefined ? null : Math.max(Date.now() - publishedAt, age_ms),
+    late: late || publishedAt < cursor.repeatsUntil,
+    missed,
   };
+}
+
+export class Topics {
+  readonly #subscriptions = new Map<string, Subscription>();
+
+  constructor(
+    private readonly link: Link,
+    private readonly pages: Pages,
+  ) {}
+
+  async subscribe(name: string, secret: string | undefined): Promise<Topic> {
+    const key = JSON.stringify([name, secret]);
+    const subscription = this.#subscriptions.get(key) ?? this.#begin(key, { do: "subscribe", name, secret });
+    subscription.users++;
+    try {
+      return this.#open(subscription, await subscription.ready);
+    } catch (error) {
+      await subscription.release();
+      throw error;
+    }
+  }
+
+  #begin(key: string, request: api.SubscribeRequest): Subscription {
+    const { link } = this;
+    let isAsking = false;
+    const ask = async () => {
+      isAsking = true;
+      try {
+        return (await patiently(link, request)).topic;
+      } finally {
+        isAsking = false;
+      }
+    };
+    const unlisten = link.listen((notice) => {
+      // A request that has waited for the node goes to its new run.
+      if (!("restarted" in notice) || isAsking) return;
+      subscription.ready = ask();
+      // The loops throw it.
+      subscription.ready.catch(() => {});
+    });
+    const subscription: Subscription = {
+      users: 0,
+      ready: ask(),
+      release: async () => {
+        if (--subscription.users > 0) return;
+        this.#subscriptions.delete(key);
+        unlisten();
+        const topic = await subscription.ready.catch(() => undefined);
+        if (topic === undefined) return;
+        // A subscription ends with its node.
+        await link.request({ do: "unsubscribe", topic }).catch((error) => {
+          if (!(error instanceof ClosedError)) unlessEnded(error, link.closed);
+        });
+      },
+    };
+    this.#subscriptions.set(key, subscription);
+    return subscription;
+  }
+
+  #open(subscription: Subscription, topic: string): Topic {
+    const { link, pages } = this;
+    const ending = new AbortController();
+    let ended: Cursor = { restarts: link.restarts(), place: 0, newestAt: 0, repeatsUntil: 0 };
+    const peers = async (signal?: AbortSignal) =>
+      (await link.request({ do: "subscriptions" }, signal)).find((it) => it.topic === topic)?.peers ?? 0;
+
+    async function nextPage(cursor: Cursor): Promise<api.Publication[]> {
+      const restarts = link.restarts();
+      if (cursor.restarts !== restarts) {
+        Object.assign(cursor, { restarts, place: 0, repeatsUntil: cursor.newestAt + AGE_ERROR_MS });
+      }
+      try {
+        await subscription.ready;
+        const page = await pages.next({ do: "publications", topic, after: cursor.place }, ending.signal);
+        if (link.restarts() === restarts) return page;
+      } catch (error) {
+        if (link.restarts() === restarts) await afterRestart(error, link, ending.signal);
+      }
+      return [];
+    }
+
+    return {
+      async publish(data, grant) {
+        await link.request({ do: "publish", topic, hex: toHex(data), grant });
+      },
+      peers: () => peers(),
+      waitForPeer: (options = {}) => waitUntil(peers, options, "awaits_peer", "no other subscriber was found"),
+      async close() {
+        if (ending.signal.aborted) return;
+        ending.abort();
+        await subscription.release();
+      },
+      async *[Symbol.asyncIterator]() {
+        const cursor = { ...ended };
+        try {
+          while (!ending.signal.aborted && !link.closed.aborted) {
+            const page = await nextPage(cursor);
+            const fetchedAt = Date.now();
+            for (const it of page) yield read(cursor, it, fetchedAt);
+          }
+        } finally {
+          if ((cursor.restarts - ended.restarts || cursor.place - ended.place) > 0) ended = cursor;
+        }
+      },
+    };
+  }
 }

@@ -1,228 +1,270 @@
-/** A {@link Backend} whose node is another program, reached over its local API. */
+/** A {@link Backend} whose node is another program, reached over its local API. It outlasts the node's restarts. */
 
-import { type Answer, type api, ClosedError, CodedError, fromHex, RequestError } from "tom-protocol";
-import type { Backend, Name, Notice } from "../backend.js";
+import { type Answer, type api, ClosedError, CodedError, RequestError } from "tom-protocol";
+import { timeLimit } from "../arguments.js";
+import type { Accepted, Backend, Name, Notice } from "../backend.js";
 import { pause, pauseUntil, unlessAborted } from "../link.js";
-import { type Access, Connection, failureIn, findNode } from "./connection.js";
-import { Listener } from "./listener.js";
+import { Lanes, type Turn } from "./lanes.js";
+import { Listeners } from "./listener.js";
+import { Session } from "./session.js";
 
-/** The first version whose errors have codes. */
-const LEAST_API = 4;
 const ROOM_EVERY_MS = 50;
-const MAX_IDLE = 8;
+const RECONNECT_EVERY_MS = 100;
 /** How long `close` waits for a node that does not answer. */
 const STOP_MS = 2_000;
 
-/** One connection carries any number of these at a time. */
-const IS_MULTIPLEXED = /^(accept|call|connect|reply|stream_.*)$/;
-/** So it does of these, from {@link API_OF_WAITING_FILES} on. */
-const IS_OF_FILES = /^(get_file|offers|send_file|transfer_status)$/;
-const API_OF_WAITING_FILES = 6;
-/** These wait for other nodes or for a whole file, and would hold up the requests behind them. */
-const IS_SLOW = /^(anchor|deposit|dial|fetch_file|find|post_file|set_anchor)$/;
-/** These have no answer or many, which would be taken for those of other requests. */
-const IS_OF_THE_CONNECTION = /^(auth|broadcasts|events|follow|listen|multiplex|send|stop|taken)$/;
+/** These name services, streams and places, which the node's next run lacks or numbers anew. */
+const IS_OF_ONE_RUN = /^(accept|publications|reply|stream_.*)$/;
+/** These end something that has ended with the node. */
+const IS_AN_END = /^(unserve|unsubscribe)$/;
+
+export interface Reconnection {
+  /** How long to try after the node has stopped. */
+  limitMs: number;
+  /** Called when that is over. */
+  onStop(error: Error): void;
+}
+
+/** Those that have lost their node at least once, and have not ended. */
+const survivors = new Set<LocalNode>();
 
 class LocalNode implements Backend {
   address = "";
-  readonly #connections = new Set<Connection>();
-  readonly #idle: Connection[] = [];
-  readonly #listeners = new Map<string | null, Promise<Listener | undefined>>();
-  readonly #callers = new Map<number, { resolve(answer: never): void; reject(error: unknown): void }>();
-  /** For each port of a recipient, the end of the last `submit`. */
-  readonly #submits = new Map<string, Promise<unknown>>();
-  /** Services and subscriptions end with the connection that has asked for them. */
-  #main!: Connection;
-  #multiplexed!: Connection;
-  #api = 0;
-  #tags = 0;
+  readonly #lanes = new Lanes();
+  readonly #listeners = new Listeners((message) => this.notify({ message }));
+  /** The survivors that this one may be meant to replace. */
+  readonly #forerunners = new Set(survivors);
+  readonly #services = new Set<string>();
+  /** Wakes those who wait for the node's return. */
+  readonly #waiting = new Set<() => void>();
+  /** Undefined while the node is away. */
+  #session: Session | undefined;
+  #attempt: Session | undefined;
   #closed: ClosedError | undefined;
-  /** A node that stops during `start` makes that throw instead. */
-  onStop: (error: Error) => void = () => {};
 
   constructor(
-    private readonly access: Access,
+    private readonly path: string,
     private readonly notify: (notice: Notice) => void,
+    private readonly reconnection: Reconnection,
   ) {}
 
   get secret(): never {
     throw new RequestError("the running node keeps its secret; use `tom backup`", true, "unsupported");
   }
 
-  async start(): Promise<void> {
-    this.#main = await this.#openLasting();
-    const version = await this.#main.ask<{ api: number }>({ do: "version" });
-    if (version.api < LEAST_API) throw new CodedError("the node is older than release 0.5", { code: "unsupported" });
-    this.#api = version.api;
-    this.address = (await this.#main.ask<api.Status>({ do: "status" })).address;
-    this.#multiplexed = await this.#follow("multiplex", (line: { tag: number; reply: never }) => {
-      const [caller, failure] = [this.#callers.get(line.tag), failureIn(line)];
-      this.#callers.delete(line.tag);
-      if (failure) caller?.reject(failure);
-      else caller?.resolve(line.reply);
-    });
-    await this.#follow("events", (event: api.Event) => this.notify({ event }));
-    await this.#follow("broadcasts", ({ broadcast }: { broadcast?: { hex: string; neighbour: string } }) => {
-      if (broadcast) this.notify({ broadcast: { data: fromHex(broadcast.hex), neighbour: broadcast.neighbour } });
-    });
+  async connect(): Promise<void> {
+    const session = new Session();
+    this.#attempt = session;
+    try {
+      await session.start(this.path, this.notify);
+      if (this.address && session.address !== this.address)
+        throw new CodedError("the node has come back with another identity", { code: "other_identity" });
+    } catch (error) {
+      session.end();
+      throw error;
+    }
+    this.address = session.address;
+    this.#session = session;
+    session.onEnd = () => this.#lose();
+    this.#listeners.startIn(session);
   }
 
   async request<R extends api.Request>(request: R, signal?: AbortSignal): Promise<Answer<R>> {
     signal?.throwIfAborted();
     if (this.#closed) throw this.#closed;
-    if (IS_OF_THE_CONNECTION.test(request.do))
-      throw new RequestError(`\`${request.do}\` is only for a connection of your own`, true, "unreadable");
-    const isOfFiles = IS_OF_FILES.test(request.do) && this.#api >= API_OF_WAITING_FILES;
-    if (IS_MULTIPLEXED.test(request.do) || isOfFiles) return this.#askWithTag(request, signal);
-    if (IS_SLOW.test(request.do) || ("wait" in request && request.wait)) return this.#askApart(request, signal);
-    return unlessAborted(request.do === "submit" ? this.#submit(request, signal) : this.#main.ask(request), signal);
+    if (request.do === "submit") {
+      const until = performance.now() + (request.wait_ms ?? 0);
+      const inTurn = (turn: Turn) => this.#untilRoom((session) => session.submit(request), turn, until, signal);
+      return unlessAborted(this.#lanes.inTurn(request, inTurn), signal) as Promise<Answer<R>>;
+    }
+    if (request.do === "unserve") this.#services.delete(request.service);
+    if (request.do !== "serve") return this.#ask(request, signal);
+    // A renewal replaces nobody, and must be asked before the requests that follow it.
+    if (this.#forerunners.size > 0 && !this.#services.has(request.service))
+      await this.#replaceWhoServes(request.service);
+    const answer = await this.#ask(request, signal);
+    this.#services.add(request.service);
+    return answer as Answer<R>;
+  }
+
+  async #ask<R extends api.Request>(request: R, signal: AbortSignal | undefined): Promise<Answer<R>> {
+    if (this.#session) return this.#session.request(request, signal);
+
+    if (IS_AN_END.test(request.do)) return { ok: true } as Answer<R>;
+    if (IS_OF_ONE_RUN.test(request.do)) throw new ClosedError("the node has stopped");
+    return (await this.#connected(performance.now() + limitOf(request), signal)).request(request, signal);
+  }
+
+  async send(request: api.SubmitRequest, signal?: AbortSignal): Promise<Accepted> {
+    signal?.throwIfAborted();
+    if (this.#closed) throw this.#closed;
+    const until = performance.now() + (request.wait_ms ?? 0);
+    const submit = (session: Session) => session.submit(request);
+    const send = (session: Session) =>
+      session.canSend(request) ? session.send(request, timeLimit(until - performance.now())) : submit(session);
+    const inTurn = async (turn: Turn) => {
+      const session = await this.#connected(until, signal);
+      if (!session.canSend(request)) return this.#untilRoom(send, turn, until, signal);
+      const accepted = send(session);
+      turn.release();
+      return accepted.catch((error) => {
+        if (!(error instanceof RequestError && (error.input || error.retry))) throw inDoubtIfClosed(error);
+        // The node has not taken it. Only `submit` names a wrong field.
+        return this.#untilRoom(error.input ? submit : send, turn, until, signal);
+      });
+    };
+    return unlessAborted(this.#lanes.inTurn(request, inTurn), signal);
   }
 
   /** Only now, so that the messages of other ports stay for other programs. */
   listen(port: string | null): void {
-    if (this.#listeners.has(port)) return;
-    const start = async () => {
-      const listener = new Listener(await this.#openLasting());
-      await listener.start(port, (message) => this.notify({ message }));
-      return listener;
-    };
-    const started = start().catch((error) => {
-      if (!this.#closed) console.error("a handler gets no messages:", error);
-      return undefined;
-    });
-    this.#listeners.set(port, started);
+    if (!this.#closed) this.#listeners.add(port, this.#session);
   }
 
   confirm({ from, id }: Name): void {
-    // If the node has gone, the message comes again at its next start.
-    for (const started of this.#listeners.values()) started.then((it) => it?.confirm({ from, id })).catch(() => {});
+    this.#listeners.confirm({ from, id });
     this.notify({ confirmed: { from, id } });
   }
 
   /** The node goes on running. */
   async close(): Promise<void> {
-    const { woken, wake } = pauseUntil(performance.now() + STOP_MS);
-    const stops = [...this.#listeners.values()].map((started) => started.then((it) => it?.stop()));
     this.#closed ??= new ClosedError("the node has been closed");
-    // A connection's answers come in order, so whatever was asked before has then been carried out.
-    void Promise.allSettled([...stops, this.#main?.ask({ do: "version" })]).then(wake);
-    await woken;
+    if (this.#session) {
+      const { woken, wake } = pauseUntil(performance.now() + STOP_MS);
+      // A connection's answers come in order, so whatever was asked before has then been carried out.
+      const answered = this.#session.request({ do: "version" });
+      void Promise.allSettled([this.#listeners.stop(), this.#lanes.drained(), answered]).then(wake);
+      await woken;
+    }
     this.#hangUp();
   }
 
   #hangUp(): void {
-    for (const connection of this.#connections) connection.close();
-    for (const caller of this.#callers.values()) caller.reject(this.#closed);
-    this.#callers.clear();
+    survivors.delete(this);
+    this.#attempt?.end();
+    for (const wake of this.#waiting) wake();
   }
 
-  async #open(): Promise<Connection> {
-    const connection = await Connection.open(this.access).catch((cause) => {
-      throw cause instanceof CodedError
-        ? cause
-        : new ClosedError(`the node does not answer: ${cause.message}`, { cause });
-    });
-    if (this.#closed) {
-      connection.close();
-      throw this.#closed;
-    }
-    this.#connections.add(connection);
-    void connection.ended.then(() => this.#connections.delete(connection));
-    return connection;
+  #lose(): void {
+    this.#session = undefined;
+    if (this.#closed) return;
+    const { limitMs } = this.reconnection;
+    if (limitMs > 0) {
+      console.warn(`the node has stopped, or has closed the connection; waiting up to ${limitMs / 1_000} s for it`);
+      survivors.add(this);
+      this.notify({ lost: "for now" });
+      void this.#reconnect(performance.now() + limitMs);
+    } else this.#giveUp(new ClosedError("the node has stopped, or has closed the connection"));
   }
 
-  /** Without any one of these, the program would go on and miss something. */
-  async #openLasting(): Promise<Connection> {
-    const connection = await this.#open();
-    void connection.ended.then(() => {
+  async #reconnect(until: number): Promise<void> {
+    let cause: unknown;
+    do {
+      await pause(RECONNECT_EVERY_MS);
       if (this.#closed) return;
-      this.#closed = new ClosedError("the node has stopped, or has closed the connection");
-      this.notify({ closing: true });
-      this.#hangUp();
-      this.onStop(this.#closed);
-    });
-    return connection;
+      // A node may take a connection and never answer. The last attempt gets its time too.
+      const { woken, wake } = pauseUntil(Math.max(until, performance.now() + STOP_MS));
+      const connecting = this.connect().finally(wake);
+      void woken.then(() => this.#session ?? this.#attempt?.end());
+      try {
+        await connecting;
+        return await this.#resume();
+      } catch (error) {
+        cause = error;
+      }
+    } while (performance.now() < until && (cause as CodedError).code !== "other_identity");
+    this.#giveUp(new ClosedError(`the node has stopped for good: ${(cause as Error).message}`, { cause }));
   }
 
-  async #follow(what: string, onLine: (line: never) => void): Promise<Connection> {
-    const connection = await this.#openLasting();
-    connection.onLine = onLine;
-    await connection.ask({ do: what });
-    return connection;
+  /** Services and subscriptions are renewed before the requests that have waited. */
+  async #resume(): Promise<void> {
+    this.notify({ restarted: true });
+    await pause(0);
+    await this.#session?.request({ do: "version" }).catch(() => {});
+    for (const wake of this.#waiting) wake();
   }
 
-  #askWithTag<T>(request: api.Request, signal: AbortSignal | undefined): Promise<T> {
-    const tag = ++this.#tags;
-    const answered = new Promise<T>((resolve, reject) => {
-      this.#multiplexed.tell({ ...request, tag });
-      this.#callers.set(tag, { resolve, reject });
-    });
-    return unlessAborted(answered, signal).catch((error) => {
-      // The node cannot cancel a single request, and a stream that comes too late would stay open.
-      answered.then((late) => this.#letGo(late as { stream?: number })).catch(() => {});
-      throw error;
-    });
+  #giveUp(error: ClosedError): void {
+    if (this.#closed) return;
+    this.#end(error);
+    // Later, so that the application's exception is its own.
+    queueMicrotask(() => this.reconnection.onStop(error));
   }
 
-  async #letGo({ stream }: { stream?: number }): Promise<void> {
-    if (stream !== undefined) await this.request({ do: "stream_close", stream });
+  #end(error: ClosedError): void {
+    this.#closed ??= error;
+    this.notify({ lost: "for good" });
+    this.notify({ closing: true });
+    this.#hangUp();
   }
 
-  async #askApart<T>(request: api.Request, signal: AbortSignal | undefined): Promise<T> {
-    let connection = this.#idle.pop();
-    if (!connection || !this.#connections.has(connection)) connection = await this.#open();
-    try {
-      const answer = await unlessAborted(connection.ask<T>(request), signal);
-      if (this.#idle.length < MAX_IDLE) this.#idle.push(connection);
-      else connection.close();
-      return answer;
-    } catch (error) {
-      // That cancels the request.
-      connection.close();
-      throw error;
+  /** Programs for release 0.6 attach again after a failed request, and need not close the earlier attachment. */
+  async #replaceWhoServes(service: string): Promise<void> {
+    for (const other of this.#forerunners) {
+      if (!survivors.has(other)) this.#forerunners.delete(other);
+      else if (other.address === this.address && other.#services.has(service)) {
+        other.#closed = new ClosedError("the program has attached again");
+        other.notify({ closing: true });
+        // The names must be free now, and the node notices a closed connection only later.
+        const free = (name: string) => other.#session?.request({ do: "unserve", service: name });
+        await Promise.allSettled([...other.#services].map(free));
+        await other.close();
+        other.#end(other.#closed);
+      }
+    }
+  }
+
+  /** Waits for the node, up to a time of `performance.now()`. */
+  async #connected(until: number, signal: AbortSignal | undefined): Promise<Session> {
+    for (;;) {
+      signal?.throwIfAborted();
+      if (this.#session) return this.#session;
+      if (this.#closed) throw this.#closed;
+      if (performance.now() >= until) throw new ClosedError("the node has stopped, and has not got the request");
+      const { woken, wake } = pauseUntil(until, signal);
+      this.#waiting.add(wake);
+      await woken;
+      this.#waiting.delete(wake);
     }
   }
 
   /** Waits for room here. In the node, each wait would take a connection, and messages would lose their order. */
-  #submit<T>(request: api.SubmitRequest, signal: AbortSignal | undefined): Promise<T> {
-    const until = performance.now() + (request.wait_ms ?? 0);
-    const key = `${request.to}/${request.port ?? ""}`;
-    const before = this.#submits.get(key);
-    const inTurn = async () => {
-      await before;
-      for (; ; await pause(ROOM_EVERY_MS)) {
-        signal?.throwIfAborted();
-        try {
-          return await this.#main.ask<T>({ ...request, wait_ms: 0 });
-        } catch (error) {
-          if (!(error instanceof RequestError && error.retry && performance.now() < until)) throw error;
-        }
+  async #untilRoom(
+    offer: (session: Session) => Promise<Accepted>,
+    turn: Turn,
+    until: number,
+    signal?: AbortSignal,
+  ): Promise<Accepted> {
+    await turn.alone();
+    for (; ; await pause(ROOM_EVERY_MS)) {
+      const session = await this.#connected(until, signal);
+      try {
+        return await offer(session);
+      } catch (error) {
+        if (!(error instanceof RequestError && error.retry && performance.now() < until)) throw inDoubtIfClosed(error);
       }
-    };
-    const submitted = inTurn();
-    const ended: Promise<unknown> = Promise.allSettled([submitted]).then(
-      () => this.#submits.get(key) === ended && this.#submits.delete(key),
-    );
-    this.#submits.set(key, ended);
-    return submitted;
+    }
   }
+}
+
+/** How long a request may wait for the node. */
+function limitOf(request: api.Request): number {
+  if (request.do === "call" || request.do === "connect") return timeLimit(request.deadline_ms);
+  return "wait_ms" in request ? timeLimit(request.wait_ms) : Number.POSITIVE_INFINITY;
+}
+
+/** Without its id, nobody can ask for a message. Sending it again might make a second one. */
+function inDoubtIfClosed(cause: unknown): unknown {
+  if (!(cause instanceof ClosedError)) return cause;
+  return new ClosedError("the outcome is unknown: the node has stopped, and may have taken the message", { cause });
 }
 
 export async function useRunningNode(
   path: string,
   notify: (notice: Notice) => void,
-  onStop: (error: Error) => void,
+  reconnection: Reconnection,
 ): Promise<Backend> {
-  const access = await findNode(path).catch((cause) => {
-    throw new ClosedError(`no node is found at ${path}: ${cause.message}`, { cause });
-  });
-  const node = new LocalNode(access, notify);
-  try {
-    await node.start();
-  } catch (error) {
-    await node.close();
-    throw error;
-  }
-  node.onStop = onStop;
+  const node = new LocalNode(path, notify, reconnection);
+  await node.connect();
   return node;
 }

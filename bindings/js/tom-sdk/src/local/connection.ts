@@ -30,9 +30,11 @@ export async function findNode(path: string): Promise<Access> {
 }
 
 /** The failure that a line reports, if any. A transfer has an `error` too, but no `input`. */
-export function failureIn(line: unknown): RequestError | undefined {
+export function failureIn(line: unknown): RequestError | ClosedError | undefined {
   const { error, input, code } = (line ?? {}) as { error?: string; input?: boolean; code?: api.Code };
-  return error === undefined || input === undefined ? undefined : new RequestError(error, input, code);
+  if (error === undefined || input === undefined) return undefined;
+  // A node that is stopping still answers.
+  return code === "node_stopped" ? new ClosedError(error) : new RequestError(error, input, code);
 }
 
 export class Connection {
@@ -54,10 +56,15 @@ export class Connection {
     });
   }
 
-  static async open({ place, token, node_token }: Access): Promise<Connection> {
+  /** `onConnect` gets the connection before the node has answered anything, so that it can end that wait. */
+  static async open(
+    { place, token, node_token }: Access,
+    onConnect: (opened: Connection) => void,
+  ): Promise<Connection> {
     const socket = connect(place);
     await once(socket, "connect");
     const connection = new Connection(socket);
+    onConnect(connection);
     if (!token) return connection;
     try {
       const answer = await connection.ask<{ node_token?: string }>({ do: "auth", token });

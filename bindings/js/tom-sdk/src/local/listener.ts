@@ -1,11 +1,14 @@
-/** The messages of one port of a running node. */
+/** The messages of the ports of a running node. */
 
-import { type api, fromHex, type Message } from "tom-protocol";
+import { type api, ClosedError, fromHex, type Message } from "tom-protocol";
 import { keyOf, type Name } from "../backend.js";
 import { type Connection, failureIn } from "./connection.js";
+import type { Session } from "./session.js";
 
 /** The most that the node allows. Messages whose handler fails stay among these, and must leave room for others. */
 const WINDOW = 1_024;
+/** A node that is killed forgets the confirmations that are not on its disk yet. So many are remembered here. */
+const MAX_HANDLED = 16 * WINDOW;
 
 interface Received extends Name, Pick<Message, "neighbour" | "protection"> {
   hex: string;
@@ -21,7 +24,8 @@ function toMessage(port: string | null, received: Received): Message {
   return { from, id, port, late, protection, written, neighbour, relays, data, text: new TextDecoder().decode(data) };
 }
 
-export class Listener {
+/** One port, in one run of the node. */
+class Listener {
   readonly #unconfirmed = new Set<string>();
   #onStopped = () => {};
 
@@ -52,5 +56,48 @@ export class Listener {
       void this.connection.ended.then(resolve);
       this.connection.tell({ do: "stop" });
     });
+  }
+}
+
+/** All ports that have had a handler, across the node's restarts. */
+export class Listeners {
+  readonly #ports = new Map<string | null, Promise<Listener | undefined> | undefined>();
+  /** The latest messages that were confirmed, oldest first. */
+  readonly #handled = new Set<string>();
+
+  constructor(private readonly onMessage: (message: Message) => void) {}
+
+  add(port: string | null, session: Session | undefined): void {
+    if (!this.#ports.has(port)) this.#ports.set(port, session && this.#start(port, session));
+  }
+
+  startIn(session: Session): void {
+    for (const port of this.#ports.keys()) this.#ports.set(port, this.#start(port, session));
+  }
+
+  confirm(name: Name): void {
+    this.#handled.add(keyOf(name));
+    if (this.#handled.size > MAX_HANDLED) this.#handled.delete(this.#handled.values().next().value ?? "");
+    // If the node has gone, the message comes again at its next start.
+    for (const started of this.#ports.values()) started?.then((it) => it?.confirm(name)).catch(() => {});
+  }
+
+  async stop(): Promise<void> {
+    await Promise.allSettled([...this.#ports.values()].map((started) => started?.then((it) => it?.stop())));
+  }
+
+  async #start(port: string | null, session: Session): Promise<Listener | undefined> {
+    try {
+      const listener = new Listener(await session.openLasting());
+      await listener.start(port, (message) => {
+        if (this.#handled.has(keyOf(message))) this.confirm(message);
+        else this.onMessage(message);
+      });
+      return listener;
+    } catch (error) {
+      if (error instanceof ClosedError) session.end();
+      else console.error("a handler gets no messages:", error);
+      return undefined;
+    }
   }
 }

@@ -5,8 +5,8 @@
 
 import { type Bytes, ClosedError, toBytes, toHex } from "tom-protocol";
 import { readOptions, wrongArgument } from "../arguments.js";
-import { type Link, pause } from "../link.js";
-import { type Publication, subscribe, type Topic } from "../topics.js";
+import { pause } from "../link.js";
+import type { Publication, Topic, Topics } from "../topics.js";
 import { Members } from "./members.js";
 
 const HEARTBEAT = 0;
@@ -142,12 +142,18 @@ class OpenRoom implements Room {
   }
 }
 
-export async function enterRoom(link: Link, ownAddress: string, name: string, options: RoomOptions): Promise<Room> {
+export async function enterRoom(
+  topics: Topics,
+  nodeClosed: AbortSignal,
+  ownAddress: string,
+  name: string,
+  options: RoomOptions,
+): Promise<Room> {
   options = readOptions(options, "secret", "onJoin", "onLeave", "onMessage");
   if (typeof options.secret !== "string" || !options.secret) throw wrongArgument("secret", "a string, and not empty");
   // In a topic with an owner, nobody else's heartbeat would be heard.
   if (String(name).includes("@")) throw wrongArgument("name", "a name without an owner");
-  const room = new OpenRoom(await subscribe(link, name, SECRET_PREFIX + options.secret), ownAddress, options);
-  room.start(link.closed);
+  const room = new OpenRoom(await topics.subscribe(name, SECRET_PREFIX + options.secret), ownAddress, options);
+  room.start(nodeClosed);
   return room;
 }
