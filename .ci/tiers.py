@@ -22,7 +22,7 @@ UNRECORDED_SECONDS = 60
 QUICK = "format spec sizes rooms floors versions one_build schedule python added"
 CASE_FOLDERS = (".", "everyday", "guards", "presence", "proxy", "scripts", "simulator")
 HUNT_SEEDS = ("1..29", "30..49", "50..70", "1..20 --twins")
-WEB_SMOKE_IN_NODE = ("node", "sdk", "local", "sends", "readers", "restart")
+WEB_SMOKE_IN_NODE = ("node", "sdk", "local", "sends", "readers", "restart", "codes")
 WEB_SMOKE_IN_BROWSER = ("demo", "packages")
 # The groups of checks/compat that mostly wait, and the builds that they use.
 COMPAT_GROUPS = {
