@@ -80,10 +80,6 @@ impl Node {
         }))
     }
 
-    fn message_id(&self, id: &[u8]) -> PyResult<[u8; 16]> {
-        id_at_recipient(self.0.address(), id)
-    }
-
     fn mark_read(&self, sender: &str, handle: [u8; 8], reference: [u8; 8]) -> PyResult<Call> {
         let (client, from) = (self.0.clone(), parse("address", sender)?);
         let id = DeliveryId {
@@ -140,6 +136,18 @@ impl Node {
             Python::attach(|py| status(py, report))
         })
     }
+}
+
+/// The `Message.id` that the recipient sees, for the id of a message from `sender`.
+#[pyfunction]
+pub(crate) fn message_id(sender: &str, id: &[u8]) -> PyResult<[u8; 16]> {
+    id_at_recipient(parse("address", sender)?, id)
+}
+
+/// The `Message.port` of a port's messages.
+#[pyfunction]
+pub(crate) fn port_number(port: Option<&str>) -> PyResult<u32> {
+    named(port).map(Port::number)
 }
 
 pub(crate) fn request(json: &str) -> PyResult<api::Request> {

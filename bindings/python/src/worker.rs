@@ -84,6 +84,10 @@ impl Worker {
             match started.await.unwrap_or(Err(Error::Stopped)) {
                 Ok(client) => Ok(Node(client)),
                 Err(Error::Settings(why)) => Err(invalid(why)),
+                Err(why @ Error::StoreInUse(_)) => {
+                    let text = format!("{why}. To share a running node, use `tom_protocol.attach`");
+                    Err(StartError::new_err((text, why.code().name())))
+                }
                 Err(why) => Err(StartError::new_err((why.to_string(), why.code().name()))),
             }
         });

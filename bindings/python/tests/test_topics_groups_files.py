@@ -56,7 +56,8 @@ class Topics(Nodes):
 
     async def test_a_reader_that_is_always_cancelled_before_the_node_answers_still_gets_a_publication(self) -> None:
         node = await self.node()
-        call = node.call
+        backend = node._started()
+        call = backend.call
 
         async def call_slowly(request: Any) -> Any:
             await asyncio.sleep(0.05)
@@ -67,7 +68,7 @@ class Topics(Nodes):
                 await asyncio.sleep(0.01)
             return publication.data
 
-        with patch.object(node, "call", call_slowly):
+        with patch.object(backend, "call", call_slowly):
             for name, timeout in ("waited", None), ("polled", 0):
                 topic = await node.subscribe(name)
                 await topic.publish(b"hi")

@@ -1,11 +1,12 @@
 """ToM, The Open Messaging: encrypted peer-to-peer messages with proof of delivery.
 
-`Client` is a complete node for asyncio, and `tom_protocol.blocking` has one for scripts. `tom_protocol.engine` is
-the protocol without I/O. `tom_protocol.api` has the types of requests, their answers and events.
+`Client` is a complete node for asyncio, and `attach` uses one that runs already. `tom_protocol.blocking` has both for
+scripts. `tom_protocol.engine` is the protocol without I/O. `tom_protocol.api` has the types of requests, their answers
+and events.
 """
 
 from ._carriers import Attachment
-from ._client import Client, Sending
+from ._client import Client, Sending, attach
 from ._errors import ClosedError, CodedError, RefusedError, StartError, TomError, UnknownOutcomeError, UnprovenError
 from ._files import Transfer
 from ._groups import Group, Member, Post
@@ -63,4 +64,5 @@ __all__ = [
     "UnknownOutcomeError",
     "UnprovenError",
     "Unsettled",
+    "attach",
 ]

@@ -1,14 +1,13 @@
-"""Carriers over asyncio's streams. `src/line.rs` is the other half."""
+"""Carriers over asyncio's streams."""
 
 from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from contextlib import suppress
 
-from ._bridge import Bridge
+from . import _native
+from ._backend import Line
 from ._errors import ClosedError
-from ._native import Line
 
 # How long a node that has stopped waits for its last output to be written, in seconds.
 _LINGER = 0.5
@@ -17,8 +16,7 @@ _LINGER = 0.5
 class Attachment:
     """A carrier that `Client.attach` has given to a node. It stays attached whether or not this object is kept."""
 
-    def __init__(self, bridge: Bridge, line: Line, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        self._bridge = bridge
+    def __init__(self, line: Line, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._line = line
         self._reader = reader
         self._writer = writer
@@ -60,8 +58,7 @@ class Attachment:
                 copy.cancel()
             self._close_writer()
             await asyncio.wait(copies)
-            with suppress(ClosedError):
-                await self._bridge.run(self._line.detach())
+            await self._line.detach()
 
     async def _end_after(self, copy: Callable[[], Awaitable[None]]) -> None:
         try:
@@ -70,14 +67,14 @@ class Attachment:
             self._end(error)
 
     async def _copy_input(self) -> None:
-        while data := await self._reader.read(Line.BUFFER):
-            await self._bridge.run(self._line.write(data), after_stop=True)
+        while data := await self._reader.read(_native.Line.BUFFER):
+            await self._line.write(data)
         raise EOFError("the other end has closed the carrier")
 
     async def _copy_output(self) -> None:
         # A long queue would only delay urgent packets, and be taken for loss.
-        self._writer.transport.set_write_buffer_limits(Line.BUFFER)
-        while data := await self._bridge.run(self._line.read(), after_stop=True):
+        self._writer.transport.set_write_buffer_limits(_native.Line.BUFFER)
+        while data := await self._line.read():
             self._writer.write(data)
             await self._writer.drain()
         raise ClosedError("this node has stopped")

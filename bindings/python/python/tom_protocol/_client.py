@@ -5,20 +5,26 @@ from __future__ import annotations
 import asyncio
 import json
 import os
+import weakref
 from collections.abc import AsyncIterator, Iterable, Mapping
 from contextlib import asynccontextmanager, suppress
 from typing import Any, Literal
 
 from . import _services, _topics, api
-from ._bridge import Bridge, as_millis, deadline_after
+from ._backend import Away, Backend, Outgoing, Progress
+from ._bridge import as_millis, deadline_after
 from ._calls import AsyncCalls
 from ._carriers import Attachment
 from ._closing import Work, worker
 from ._errors import ClosedError, InvalidError, RefusedError, UnknownOutcomeError, UnprovenError, coded
 from ._files import Offers, Transfer, absolute, wait_for_room_ms
-from ._groups import Group
-from ._native import Node, Progress, Worker
+from ._groups import Group, Post
+from ._local.node import RunningNode
+from ._native import message_id
+from ._own import OwnNode
+from ._pages import Feed
 from ._streams import StreamWriter
+from ._subscriptions import Subscriptions
 from ._types import Broadcast, Carrier, Event, Message, Priority, Role, Score, State, Status, Unsettled
 from ._waiting import Stream, arrivals
 from ._watches import Watches
@@ -34,6 +40,8 @@ def _as_list(texts: str | Iterable[str]) -> list[str]:
 
 class Client(AsyncCalls):
     """A node. It runs inside `async with`, or from `start` to `close`.
+
+    The function `attach` makes a client of a node that runs already.
 
     Args:
         data: The folder for identity, known peers, outbox and inbox. Without one, nothing is written to disk.
@@ -90,8 +98,10 @@ class Client(AsyncCalls):
             "meet": meet,
             "dht_routers": _as_list(dht_routers),
         }
-        self._bridge: Bridge | None = None
-        self._node: Node | None = None
+        self._backend: Backend | None = None
+        self._has_started = False
+        self._subscriptions = Subscriptions()
+        self._feeds_of_groups: weakref.WeakValueDictionary[str, Feed[Post]] = weakref.WeakValueDictionary()
         self._work = Work()
         self._watches = Watches()
         self._attachments: set[Attachment] = set()
@@ -99,48 +109,56 @@ class Client(AsyncCalls):
 
     async def start(self) -> Client:
         """Starts the node. Raises `ValueError` for a wrong setting, and `StartError` for a folder or socket."""
-        if self._bridge is not None:
+        if self._backend is not None:
             raise RuntimeError("a Client starts only once; make a new one")
-        worker = Worker(self._options)
-        self._bridge = Bridge(worker)
+        return await self._start(OwnNode(self._options))
+
+    async def _start(self, backend: Backend) -> Client:
+        self._backend = backend
         try:
-            self._node = await self._bridge.run(worker.started)
+            await backend.start()
         except BaseException:
             await self.close()
             raise
+        self._has_started = True
         return self
 
     async def close(self, *, timeout: float = 5) -> None:
         """Stops the node. Unsettled messages wait in the data folder; without one they are lost.
+
+        After `attach` it only hangs up, and the node goes on.
 
         First it waits up to `timeout` seconds for the `hold` blocks of other tasks or threads, and for the calls that
         `Service.run` is handling. Meanwhile no further message or call is handed out.
         """
         if not timeout >= 0:
             raise ValueError("the timeout must be 0 or more seconds")
-        if self._bridge is not None:
-            self._bridge.adopt_loop()
+        if self._backend is not None:
+            self._backend.adopt_loop()
             try:
                 await self._work.finish(timeout)
             finally:
-                await self._bridge.close()
+                await self._backend.close()
                 await asyncio.gather(*(attachment._finish() for attachment in self._attachments))
 
     async def __aenter__(self) -> Client:
-        return await self.start()
+        return self if self._is_attached() else await self.start()
 
     async def __aexit__(self, *exception: object) -> None:
         await self.close()
 
-    def _started(self) -> tuple[Bridge, Node]:
-        if self._bridge is None or self._node is None:
+    def _is_attached(self) -> bool:
+        return isinstance(self._backend, RunningNode)
+
+    def _started(self) -> Backend:
+        if self._backend is None or not self._has_started:
             raise ClosedError("this node has not started; use `async with Client(...) as node`")
-        return self._bridge, self._node
+        return self._backend
 
     @property
     def address(self) -> str:
         """The address that others send to."""
-        return self._started()[1].address
+        return self._started().address
 
     async def send(
         self,
@@ -159,14 +177,13 @@ class Client(AsyncCalls):
         for nearly 24 hours. `to` is an address or an invite. A `port` has to be open at the recipient.
         With `require_hybrid` the message waits, and may expire, rather than leave without post-quantum encryption.
         """
-        bridge, node = self._started()
-        deadline = deadline_after(timeout)
+        backend, deadline = self._started(), deadline_after(timeout)
         try:
-            progress = await bridge.run(node.submit(to, data, lifetime, priority, port, require_hybrid), deadline)
+            progress = await backend.submit(Outgoing(to, data, lifetime, priority, port, require_hybrid), deadline)
         except TimeoutError:
             late = UnprovenError("the node did not accept the message in time; see its outbox and status")
             raise coded(late, "not_accepted") from None
-        sending = Sending(bridge, node, progress)
+        sending = Sending(backend, progress)
         try:
             await sending._wait(deadline)
         except UnprovenError as error:
@@ -179,8 +196,9 @@ class Client(AsyncCalls):
         """Why a message waits. Sends that end together share one look at the outbox."""
 
         async def look() -> dict[str, str]:
-            with suppress(ClosedError):
-                return {it["id"][:_REFERENCE_DIGITS]: it["reason"] for it in await self.call({"do": "outbox"})}
+            with suppress(ClosedError, Away):
+                outbox = await self._started().unless_away(self.call({"do": "outbox"}), deadline_after(0))
+                return {it["id"][:_REFERENCE_DIGITS]: it["reason"] for it in outbox}
             return {}
 
         if self._reasons is None or self._reasons.done():
@@ -198,9 +216,8 @@ class Client(AsyncCalls):
         require_hybrid: bool = False,
     ) -> Sending:
         """Returns once the message is in the outbox, and on disk if there is a data folder. Waits for room."""
-        bridge, node = self._started()
-        progress = await bridge.run(node.submit(to, data, lifetime, priority, port, require_hybrid))
-        return Sending(bridge, node, progress)
+        backend = self._started()
+        return Sending(backend, await backend.submit(Outgoing(to, data, lifetime, priority, port, require_hybrid), None))
 
     def messages(self, *, port: str | None = None) -> AsyncIterator[Message]:
         """Confirms and yields messages until the node closes. Each message goes to one reader.
@@ -211,25 +228,19 @@ class Client(AsyncCalls):
         return Stream(lambda: self.receive(port=port))
 
     def events(self) -> AsyncIterator[Event]:
-        """Yields every event from now on. A reader that falls 512 behind gets the `Notice` `Missed`."""
-        bridge, node = self._started()
-        events = node.events()
-        return Stream(lambda: bridge.run(events.next()))
+        """Yields every event from now on. A reader that falls far behind gets the `Notice` `Missed`."""
+        next_event = self._started().events()
+        return Stream(lambda: next_event(None))
 
     def broadcasts(self) -> AsyncIterator[Broadcast]:
         """Yields the open network's broadcasts from now on. A slow reader loses some."""
-        bridge, node = self._started()
-        broadcasts = node.broadcasts()
-        return Stream(lambda: bridge.run(broadcasts.next()))
+        return Stream(self._started().broadcasts())
 
     async def _call(self, request: api.Request) -> Any:
-        bridge, node = self._started()
-        answer = await bridge.run(node.call(json.dumps(request)))
-        return json.loads(answer)
+        return await self._started().call(request)
 
     def _tell(self, request: api.Request) -> None:
-        bridge, node = self._started()
-        bridge.tell(node, json.dumps(request))
+        self._started().tell(request)
 
     async def receive(self, *, timeout: float | None = None, port: str | None = None) -> Message:
         """Confirms and returns the next message, or raises `TimeoutError`. Cancelling it loses no message."""
@@ -247,8 +258,7 @@ class Client(AsyncCalls):
         """
         if not set_aside >= 0:
             raise ValueError("set_aside must be 0 or more seconds")
-        bridge, node = self._started()
-        held = await bridge.run(node.hold(port), deadline_after(timeout))
+        held = await self._started().hold(port, deadline_after(timeout))
         if self._work.is_closing:
             held.release()
             raise ClosedError("this node is closing")
@@ -268,8 +278,7 @@ class Client(AsyncCalls):
 
     async def mark_read(self, message: Message) -> None:
         """Sends a read receipt."""
-        bridge, node = self._started()
-        await bridge.run(node.mark_read(message.sender, message.id[:8], message.id[8:]))
+        await self._started().mark_read(message)
 
     async def serve(
         self,
@@ -378,7 +387,7 @@ class Client(AsyncCalls):
             name: `NAME`, or `NAME@ADDRESS` if only that address and the holders of its grants may publish.
             secret: Makes the topic private to those who know it. Choose one that nobody can guess.
         """
-        return await _topics.subscribe(self, name, secret)
+        return _topics.Topic(self, name, await self._subscriptions.enter(self._started(), name, secret))
 
     async def create_group(self, name: str) -> Group:
         """Creates a group that this node owns."""
@@ -417,13 +426,11 @@ class Client(AsyncCalls):
 
     async def outbox(self) -> list[Unsettled]:
         """The messages under way, oldest first."""
-        bridge, node = self._started()
-        return await bridge.run(node.outbox())
+        return await self._started().outbox()
 
     async def recall(self, id: bytes) -> None:
         """Stops sending a message. If it has arrived, it stays with its recipient."""
-        bridge, node = self._started()
-        await bridge.run(node.recall(id))
+        await self._started().recall(id)
 
     async def invite(self, at: str | Iterable[str] = ()) -> str:
         """A `tom://` link with every way to reach this node, or only with each `HOST:PORT` in `at`."""
@@ -434,8 +441,7 @@ class Client(AsyncCalls):
 
     async def join(self, invite: str) -> str:
         """Starts dialling the node that made an invite, and returns its address."""
-        bridge, node = self._started()
-        return await bridge.run(node.join(invite))
+        return await self._started().join(invite)
 
     async def attach(self, carrier: Carrier, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> Attachment:
         """Links this node with whoever is at the other end of the streams, such as a serial port or a program's pipes.
@@ -446,17 +452,15 @@ class Client(AsyncCalls):
         Raises `ValueError`, and leaves the streams alone, if the description is impossible, if the node has no room
         for it, or for the medium `packets`, which a stream cannot keep apart.
         """
-        bridge, node = self._started()
-        line = await bridge.run(node.attach(carrier))
-        attachment = Attachment(bridge, line, reader, writer)
+        line = await self._started().attach(carrier)
+        attachment = Attachment(line, reader, writer)
         self._attachments.add(attachment)
         attachment._task.add_done_callback(lambda _: self._attachments.discard(attachment))
         return attachment
 
     async def status(self) -> Status:
         """The node's current status."""
-        bridge, node = self._started()
-        return await bridge.run(node.status())
+        return await self._started().status()
 
     async def role(self) -> Role:
         """The role that the open network has recently given this node."""
@@ -467,13 +471,27 @@ class Client(AsyncCalls):
         return (await self.status()).score
 
 
+async def attach(path: str | os.PathLike[str], *, reconnect_timeout: float | None = 60) -> Client:
+    """Uses a `tom node` that runs on this machine, with its identity, store and links. Several programs may do so.
+
+    Raises `ClosedError` if it does not run. If it stops later, the client waits for its return, and then goes on with
+    its subscriptions, services and messages.
+
+    Args:
+        path: The node's data folder, or its `api.json` for TCP.
+        reconnect_timeout: After so many seconds without the node, every call and every loop raises `ClosedError`.
+    """
+    if reconnect_timeout is not None and not reconnect_timeout >= 0:
+        raise ValueError("reconnect_timeout must be 0 or more seconds")
+    return await Client()._start(RunningNode(absolute(path), reconnect_timeout))
+
+
 class Sending:
     """The progress of an outgoing message. The node sends it whether or not this object is kept."""
 
-    def __init__(self, bridge: Bridge, node: Node, progress: Progress) -> None:
-        self._bridge = bridge
+    def __init__(self, backend: Backend, progress: Progress) -> None:
+        self._backend = backend
         self._progress = progress
-        self._message_id = node.message_id(self.id)
 
     def __repr__(self) -> str:
         return f"<Sending {self.id.hex()}: {self.state}>"
@@ -486,7 +504,7 @@ class Sending:
     @property
     def message_id(self) -> bytes:
         """The `Message.id` that the recipient sees."""
-        return self._message_id
+        return message_id(self._backend.address, self.id)
 
     @property
     def state(self) -> State:
@@ -504,13 +522,16 @@ class Sending:
         return self._progress.protection()
 
     async def wait_delivered(self, *, timeout: float | None = None) -> None:
-        """Waits for the recipient's proof, or raises `UnprovenError`."""
+        """Waits for the recipient's proof, or raises `UnprovenError`.
+
+        After `attach` it raises `UnknownOutcomeError` if the node has restarted, and no longer knows the message.
+        """
         await self._wait(deadline_after(timeout))
 
     async def _wait(self, deadline: float | None) -> None:
         if self.state not in _PROVEN:
             with suppress(TimeoutError):
-                await self._bridge.run(self._progress.settled(), deadline)
+                await self._progress.settled(deadline)
         if (state := self.state) not in _PROVEN:
             unproven = UnprovenError(f"no proof of delivery; the message's state is {state!r}", self)
             raise coded(unproven, "expired" if state == "expired" else "unproven")

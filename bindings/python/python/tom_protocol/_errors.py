@@ -79,6 +79,13 @@ class ClosedError(TomError):
     _code = "node_stopped"
 
 
+class GoneError(ClosedError):
+    """The running node, or what it did for this program, has ended against the program's will.
+
+    A loop raises it rather than end, so that nobody takes it for a clean stop.
+    """
+
+
 class RefusedError(TomError):
     """The node cannot carry out the request now. If it was a service call, it has not run and never will."""
 
@@ -96,7 +103,10 @@ class RefusedError(TomError):
 
 
 class UnknownOutcomeError(TomError):
-    """A service call got no reply, but may have run at `provider`."""
+    """A service call got no reply, but may have run at `provider`.
+
+    After `attach` it also stands for a message or a request whose outcome was lost in the node's restart.
+    """
 
     def __init__(self, text: str, provider: str | None = None) -> None:
         super().__init__(text)

@@ -6,13 +6,16 @@ import os
 from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from . import api
+from ._backend import Backend
 from ._errors import InvalidError, UnprovenError, coded
 from ._files import absolute
-from ._waiting import Pages, Stream, until
+from ._pages import Feed, Pages
+from ._waiting import Stream, until
 
 if TYPE_CHECKING:
     from ._client import Client
@@ -61,6 +64,11 @@ def _post(entry: api.Post) -> Post:
     )
 
 
+async def _fetch_posts(backend: Backend, group: str, after: int, wait: bool) -> list[tuple[int, Post]]:
+    entries = await backend.call({"do": "posts", "group": group, "after": after, "wait": wait})
+    return [(it["place"], _post(it)) for it in entries]
+
+
 class GroupView(ABC):
     """What the node has last said about a group, for both clients."""
 
@@ -92,10 +100,18 @@ class GroupView(ABC):
 
 
 class Group(GroupView):
-    """A group, or an invitation to one. The node stays a member whether or not this object is kept."""
+    """A group, or an invitation to one. The node stays a member whether or not this object is kept.
+
+    It yields the same as `posts`, but a new loop over it goes on where the last has ended.
+    """
 
     def __init__(self, node: Client, last: api.Group) -> None:
         self._node, self._last, self._group = node, last, last["group"]
+        self._posts: AsyncIterator[Post] | None = None
+
+    def __aiter__(self) -> AsyncIterator[Post]:
+        self._posts = self._posts or self.posts()
+        return self._posts
 
     def _view(self) -> api.Group:
         return self._last
@@ -162,16 +178,11 @@ class Group(GroupView):
     def posts(self) -> AsyncIterator[Post]:
         """Yields the posts of the last day as they have arrived, with this node's own, and then each new one.
 
-        It ends when the node closes, or has forgotten the group.
+        Each call starts anew. It ends when the node closes, or has forgotten the group.
         """
-        pages = Pages(
-            lambda after, wait: self._node.call({"do": "posts", "group": self._group, "after": after, "wait": wait})
-        )
-
-        async def fetch() -> Post:
-            return _post(await pages.next())
-
-        return Stream(fetch)
+        backend = self._node._started()
+        feed = self._node._feeds_of_groups.setdefault(self._group, Feed(partial(_fetch_posts, backend, self._group)))
+        return Stream(Pages(backend, feed).next)
 
     async def unproven(self, post: Post) -> list[str]:
         """The members that have not proven one of this node's posts yet."""

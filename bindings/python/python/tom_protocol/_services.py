@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import api
 from ._bridge import T, deadline_after
-from ._errors import ClosedError, NotConnectedError, RefusedError, ResetError, coded, reset_by
+from ._errors import ClosedError, GoneError, NotConnectedError, RefusedError, ResetError, coded, reset_by
 from ._streams import StreamWriter, Transport, closer, spawn
 
 if TYPE_CHECKING:
@@ -179,6 +179,8 @@ class Service(AsyncIterator[Incoming]):
     async def __anext__(self) -> Incoming:
         try:
             return await self.accept()
+        except GoneError:
+            raise
         except ClosedError:
             raise StopAsyncIteration from None
 

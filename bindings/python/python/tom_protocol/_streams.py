@@ -20,7 +20,7 @@ _HIGH_WATER = 64 << 10
 
 
 def spawn(work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
-    """A task whose result may be ignored. The bridge keeps it alive while it waits for the node."""
+    """A task whose result may be ignored. The backend keeps it alive while it waits for the node."""
     task = asyncio.create_task(work)
     task.add_done_callback(lambda task: task.cancelled() or task.exception())
     return task

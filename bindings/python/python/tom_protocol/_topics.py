@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+import time
 import weakref
 from collections.abc import AsyncIterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from . import api
+from ._backend import NUMBERS_PER_RUN
+from ._bridge import deadline_after
 from ._closing import Linger
-from ._errors import ClosedError, coded
-from ._services import acquire
-from ._waiting import Pages, until
+from ._errors import ClosedError, GoneError, coded
+from ._pages import Pages
+from ._subscriptions import Subscription
+from ._waiting import until
 
 if TYPE_CHECKING:
     from ._client import Client
@@ -24,6 +28,13 @@ class Publication:
     publisher: str
     """The address that has signed it."""
     data: bytes = field(repr=False)
+    age: float | None = field(default=None, compare=False)
+    """The seconds from its publishing until this reader got it. Its time on the way is by its publisher's clock, in
+    whole seconds. `None` from a running node of release 0.6 or earlier."""
+    late: bool = field(default=False, compare=False)
+    """Whether a later publication of its publisher has come before it, or it may be a repeat after the node's restart."""
+    missed: int = field(default=0, compare=False)
+    """How many publications are known to be lost just before it: on their way, or because this reader was too slow."""
 
     @property
     def text(self) -> str:
@@ -31,41 +42,56 @@ class Publication:
         return self.data.decode(errors="replace")
 
 
-async def subscribe(node: Client, name: str, secret: str | None) -> Topic:
-    def end(subscription: api.Subscription) -> None:
-        node._tell({"do": "unsubscribe", "topic": subscription["topic"]})
-
-    subscription = await acquire(node.call({"do": "subscribe", "name": name, "secret": secret}), end)
-    return Topic(node, name, subscription["topic"])
+def _is_same_run(place: int, other: int) -> bool:
+    return place // NUMBERS_PER_RUN == other // NUMBERS_PER_RUN
 
 
 class Topic(AsyncIterator[Publication]):
-    """Yields publications, with this node's own. It ends with `async with`, at `close`, or when it is collected."""
+    """Yields publications, with this node's own. It ends with `async with`, at `close`, or when it is collected.
 
-    def __init__(self, node: Client, name: str, topic: str) -> None:
-        self._node, self._name, self._topic = node, name, topic
-        # The node only counts subscriptions, so a second `unsubscribe` would end somebody else's.
-        self._unsubscribe = weakref.finalize(self, node._tell, {"do": "unsubscribe", "topic": topic})
+    Each object gets every publication, and a new loop over it goes on where the last has ended.
+    """
+
+    def __init__(self, node: Client, name: str, subscription: Subscription) -> None:
+        self._node, self._name, self._subscription, self._topic = node, name, subscription, subscription.topic
+        self._unsubscribe = weakref.finalize(self, subscription.leave)
         self._linger = Linger()
-        self._pages = Pages(
-            lambda after, wait: node.call({"do": "publications", "topic": topic, "after": after, "wait": wait})
-        )
+        self._pages = Pages(node._started(), subscription.feed)
+        self._start = subscription.start
+        self._last_place = 0
+        self._place_at_restart = 0
 
     def __repr__(self) -> str:
         return f"<Topic {self._name}>"
 
-    async def publish(self, data: bytes | bytearray, *, grant: str | None = None) -> None:
-        """Publishes up to 16,384 bytes, without proof of delivery. In another's topic it needs the owner's `grant`."""
+    async def publish(self, data: bytes | bytearray, *, grant: str | None = None, timeout: float | None = 10) -> None:
+        """Publishes up to 16,384 bytes, without proof of delivery. In another's topic it needs the owner's `grant`.
+
+        If the node has no room for `timeout` seconds, it raises `RefusedError` with the code `busy`.
+        """
         self._check_open()
-        published = await self._node.call({"do": "publish", "topic": self._topic, "hex": data.hex(), "grant": grant})
+        request: api.PublishRequest = {"do": "publish", "topic": self._topic, "hex": data.hex(), "grant": grant}
+        published = await self._subscription.publish(request, deadline_after(timeout))
         if published["peers"]:
             self._linger.renew()
             self._node._work.linger.renew()
 
     async def receive(self, *, timeout: float | None = None) -> Publication:
         """Returns the next publication, or raises `TimeoutError` or `ClosedError`. Cancelling it loses none."""
-        entry = await self._pages.next(timeout)
-        return Publication(publisher=entry["publisher"], data=bytes.fromhex(entry["hex"]))
+        deadline = deadline_after(timeout)
+        while True:
+            heard = await self._pages.next(deadline)
+            before, self._last_place = self._last_place, heard.place
+            if not _is_same_run(before, heard.place):
+                self._place_at_restart = before
+            # Otherwise this reader has had it before the node's restart.
+            if heard.first_place > self._place_at_restart:
+                break
+        missed, start = heard.missed, self._start.place
+        if not before and start is not None and _is_same_run(start, heard.place):
+            missed = heard.place - start - 1
+        age = None if heard.published is None else time.monotonic() - heard.published
+        return Publication(publisher=heard.publisher, data=heard.data, age=age, late=heard.late, missed=missed)
 
     async def peers(self) -> int:
         """How many subscribers this node exchanges publications with. While it is 0, no other node gets them."""
@@ -93,6 +119,8 @@ class Topic(AsyncIterator[Publication]):
     async def __anext__(self) -> Publication:
         try:
             return await self.receive()
+        except GoneError:
+            raise
         except ClosedError:
             raise StopAsyncIteration from None
 

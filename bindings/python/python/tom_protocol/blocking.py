@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import socket
 import threading
 import weakref
@@ -15,6 +16,7 @@ from . import _carriers, _errors, _files, _groups, _services, _topics, api
 from ._calls import BlockingCalls
 from ._client import Client as AsyncClient
 from ._client import Sending as AsyncSending
+from ._client import attach as attach_async
 from ._closing import calling_thread
 from ._errors import ClosedError
 from ._streams import StreamWriter
@@ -31,6 +33,7 @@ __all__ = [
     "Topic",
     "Transfer",
     "UnprovenError",
+    "attach",
 ]
 
 _P = ParamSpec("_P")
@@ -136,7 +139,7 @@ class Client(BlockingCalls):
         return self
 
     def __enter__(self) -> Client:
-        return self.start()
+        return self if self._client._is_attached() else self.start()
 
     def __exit__(self, *exception: object) -> None:
         self.close()
@@ -219,6 +222,13 @@ class Client(BlockingCalls):
     status = _blocking(AsyncClient.status)
     role = _blocking(AsyncClient.role)
     score = _blocking(AsyncClient.score)
+
+
+def attach(path: str | os.PathLike[str], *, reconnect_timeout: float | None = 60) -> Client:
+    """Uses a `tom node` that runs on this machine. See `tom_protocol.attach`."""
+    client = Client()
+    client._client = client._run(lambda: attach_async(path, reconnect_timeout=reconnect_timeout))
+    return client
 
 
 class _Stream(Generic[_T]):
@@ -406,6 +416,9 @@ class Group(_Wrapper[_groups.Group], _groups.GroupView):
 
     def _view(self) -> api.Group:
         return self._inner._view()
+
+    def __iter__(self) -> Iterator[_groups.Post]:
+        return _Stream(self._client, aiter(self._inner))
 
     def posts(self) -> Iterator[_groups.Post]:
         """Yields the posts of the last day as they have arrived, with this node's own, and then each new one."""

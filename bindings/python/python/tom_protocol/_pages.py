@@ -1,0 +1,141 @@
+"""How any number of readers get a topic's publications or a group's posts, which the node returns in pages.
+
+The node is the only buffer. A reader has its place and at most one page, so a slow one costs no memory.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from collections.abc import Callable, Coroutine
+from dataclasses import dataclass
+from typing import Any, Generic
+
+from ._backend import Backend
+from ._bridge import T
+from ._errors import ClosedError, InvalidError, coded
+from ._streams import spawn
+
+
+@dataclass
+class _Request(Generic[T]):
+    task: asyncio.Task[list[tuple[int, T]]]
+    readers: int = 0
+
+
+class Feed(Generic[T]):
+    """The requests for one topic or group. Readers at the same place share theirs, and only the newest place waits."""
+
+    def __init__(self, fetch: Callable[[int, bool], Coroutine[Any, Any, list[tuple[int, T]]]]) -> None:
+        """`fetch` takes the place after which to read, and whether to wait. It returns entries with their places."""
+        self._fetch = fetch
+        self._requests: dict[tuple[int, bool], _Request[T]] = {}
+        self._newest = 0
+
+    async def page(self, after: int, wait: bool) -> list[tuple[int, T]]:
+        while True:
+            newest = self._newest
+            if not wait or after < newest:
+                page = await self._share(after, wait=False)
+                if page or not wait:
+                    return page
+            page = await self._share(newest, wait=True)
+            # What a reader has missed depends on its own place.
+            if after == newest:
+                return page
+
+    async def _share(self, after: int, wait: bool) -> list[tuple[int, T]]:
+        key = after, wait
+        request = self._requests.get(key)
+        if request is None or request.task.done():
+            request = self._requests[key] = _Request(spawn(self._ask(after, wait)))
+        request.readers += 1
+        try:
+            await asyncio.wait([request.task])
+            return request.task.result()
+        finally:
+            request.readers -= 1
+            if not request.readers:
+                request.task.cancel()
+                if self._requests.get(key) is request:
+                    del self._requests[key]
+
+    async def _ask(self, after: int, wait: bool) -> list[tuple[int, T]]:
+        try:
+            page = await self._fetch(after, wait)
+        except InvalidError as error:
+            if error.code != "not_found":
+                raise
+            raise coded(ClosedError(str(error)), error.code) from None
+        if page:
+            self._newest = max(self._newest, page[-1][0])
+        return page
+
+
+class Pages(Generic[T]):
+    """Hands out each entry of a feed once. Cancelling `next` loses none."""
+
+    def __init__(self, backend: Backend, feed: Feed[T]) -> None:
+        self._backend, self._feed = backend, feed
+        self._entries: deque[T] = deque()
+        self._fetching: set[asyncio.Task[None]] = set()
+        self._catching_up: asyncio.Task[None] | None = None
+        self._after = 0
+        self._was_cancelled = False
+        self._has_ended = False
+
+    async def next(self, deadline: float | None = None) -> T:
+        try:
+            return await self._next_by(deadline)
+        except asyncio.CancelledError:
+            self._was_cancelled = True
+            raise
+
+    async def _next_by(self, deadline: float | None) -> T:
+        while not self._has_ended:
+            if self._entries:
+                return self._entries.popleft()
+            left = None if deadline is None else deadline - asyncio.get_running_loop().time()
+            if self._was_cancelled:
+                await self._backend.unless_away(self._catch_up(), deadline)
+            elif left is None or left > 0:
+                await self._wait_for_page(left)
+            else:
+                # What the node has already is in time.
+                await self._backend.unless_away(self._read_page(wait=False), deadline)
+                if not self._entries:
+                    raise TimeoutError
+        raise coded(ClosedError("the subscription has ended"), "not_found")
+
+    def end(self) -> None:
+        self._has_ended = True
+        for task in self._fetching:
+            task.cancel()
+
+    async def _wait_for_page(self, timeout: float | None) -> None:
+        task = spawn(self._read_page(wait=True))
+        self._fetching.add(task)
+        try:
+            await asyncio.wait([task], timeout=timeout)
+            if task.done() and not task.cancelled():
+                task.result()
+        finally:
+            self._fetching.discard(task)
+            task.cancel()
+
+    async def _catch_up(self) -> None:
+        """This read outlives a cancellation. Otherwise a reader that never waits for the node's answer would starve."""
+        if self._catching_up is None or self._catching_up.done():
+            self._catching_up = spawn(self._read_page(wait=False))
+        task = self._catching_up
+        await asyncio.wait([task])
+        self._was_cancelled = False
+        if not task.cancelled():
+            task.result()
+
+    async def _read_page(self, wait: bool) -> None:
+        for place, entry in await self._feed.page(self._after, wait):
+            # Another task may have got the same page.
+            if place > self._after:
+                self._after = place
+                self._entries.append(entry)
