@@ -34,7 +34,7 @@ PARTS = {
         last="routers",
     ),
     "packages": part("dist, readme, crates", background="workspace, system_builds", last="systems"),
-    "nodes": part("manual, carriers, natlab, mcp, groups, files", last="links, nat_goals, beside_tcp"),
+    "nodes": part("manual, carriers, natlab, mcp, groups, files, wheel_large", last="links, nat_goals, beside_tcp"),
     "timing": part(last="ignored, timed, web, throughput, load"),
 }
 
