@@ -252,6 +252,21 @@ class Outages(RunningNodes):
             await topic.publish(b"same")
             self.assertEqual((await topic.receive(timeout=PATIENCE)).text, "same")
 
+    async def test_transfers_and_a_loop_over_offers_go_on(self) -> None:
+        node = await self.tom_node()
+        client = await self.attached(node)
+        friend = await self.node(join=await client.invite())
+        self.data.write_bytes(b"content")
+        sent, offers = await client.send_file(friend.address, self.data), client.offers()
+        offer, next_offer = await soon(anext(friend.offers())), asyncio.ensure_future(anext(offers))
+        await self.reconnected(client, node)
+        await offer.accept(self.data.parent, rename=True)
+        await sent.wait_delivered(timeout=PATIENCE)
+        arrived = await offer.wait_delivered(timeout=PATIENCE)
+        self.assertEqual(arrived.read_bytes(), b"content")
+        await friend.send_file(client.address, arrived)
+        self.assertEqual((await soon(next_offer)).name, arrived.name)
+
     async def test_timeouts_hold_while_the_node_is_away(self) -> None:
         node = await self.tom_node()
         client = await self.attached(node, reconnect_timeout=None)
