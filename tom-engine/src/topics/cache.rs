@@ -133,10 +133,9 @@ impl Cache {
         let is_recent = |id| (self.kept.get(id)).is_some_and(|it| now.since(it.arrived) < RECENT);
         let mut told = Vec::new();
         for (key, publisher) in self.publishers.iter() {
-            for (arrival, id) in &publisher.kept {
-                if key == own || is_recent(id) {
-                    told.push(((key == own, *arrival), *id));
-                }
+            let newest_first = publisher.kept.iter().rev().take(MAX_REPLAY);
+            for (arrival, id) in newest_first.take_while(|(_, id)| key == own || is_recent(id)) {
+                told.push(((key == own, *arrival), *id));
             }
         }
         sort_by_key(&mut told, |(rank, _)| *rank);

@@ -7,6 +7,7 @@ use tom_core::entropy::Drbg;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
+use super::cache::MAX_REPLAY;
 use super::subscription::Subscription;
 use super::{Below, shuffle};
 use crate::context::Context;
@@ -90,6 +91,12 @@ impl Subscription {
                 return;
             }
             self.add_peer(cx, from, false);
+        } else if let Some(peer) = self.peers.get_mut(&from)
+            && peer.to_name.len() < MAX_REPLAY
+        {
+            // It has restarted, or has heard nothing for a minute. Spec TOP-7.
+            peer.to_name
+                .extend(self.cache.replay(cx.now(), &cx.address()));
         }
         let proof = self.topic.proof(&cx.address(), &from);
         self.topic.send(cx, from, &Frame::Welcome(proof));

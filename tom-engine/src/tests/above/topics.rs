@@ -158,6 +158,23 @@ fn a_new_subscriber_gets_the_replay_first_and_in_order() {
     }
 }
 
+/// TOP-7.
+#[test]
+fn a_subscriber_that_restarts_before_its_peer_has_noticed_gets_the_replay() {
+    let mut net = star([1, 3]);
+    net.start(RELAY, Settings::default(), Config::default());
+    net.run(60);
+    let topic = net.subscribe([1, 3], &news());
+    net.publish(1, &topic, "before");
+    net.stop(3);
+    net.publish(1, &topic, "meanwhile");
+    net.run(10);
+    net.start_end(3);
+    net.run(5);
+    net.subscribe([3], &news());
+    assert_eq!(net.heard(3, &topic), ["before", "meanwhile"]);
+}
+
 /// TOP-9.
 #[test]
 fn a_prompt_reader_gets_more_than_the_cache_holds() {
