@@ -139,7 +139,7 @@ pub mod wire;
 pub use api::port::Port;
 pub use base::Recorder;
 pub use carrier::{Carrier, CarrierError, CarrierId};
-pub use engine::{Acceptance, Config, Engine, Setup, TransportConfig};
+pub use engine::{Acceptance, Config, Engine, Manner, Setup, TransportConfig};
 pub use invite::{Invite, InviteError, ParsePeerError, Peer, PeerError};
 pub use join::{Contacts, JoinConfig};
 pub use links::{Link, LinkEvent, Tamperer, TcpFallback, TransportKind};

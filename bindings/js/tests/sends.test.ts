@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { type SendOptions, type Tom, UnprovenError } from "tom-sdk";
+import { type SendOptions, type Tom } from "tom-sdk";
 import { folder, SCALE, until } from "./helpers.js";
 import { attached, beBusy, numbers, own, running, timeout_ms, untilOutboxHas } from "./running.js";
 
@@ -34,13 +34,13 @@ test("thousands of sends through the program's own node are proven, although it 
   assert.deepEqual(await sendWhileBusy(t, await own(t, [], { data: folder() }), 2_500 * SCALE, {}, 768), []);
 });
 
-test("a send that has only events to go by asks for what they have skipped", async (t) => {
+test("thousands of automatic sends are proven too", async (t) => {
   const ann = await attached(t, (await running(t)).data);
-  const count = 2_000 * SCALE;
-  const failures = await sendWhileBusy(t, ann, count, { automatic: true });
-  // The node remembers the ends of its last 2,048 messages.
-  assert.ok(failures.length <= count - 2_000, `${failures.length} have failed`);
-  for (const failure of failures) assert.ok(failure instanceof UnprovenError && failure.unknown, String(failure));
+  assert.deepEqual(await sendWhileBusy(t, ann, 4_000 * SCALE, { automatic: true }), []);
+  const stranger = await own(t, []);
+  stranger.onMessage(() => {});
+  await ann.send(await stranger.invite(), "unasked", { timeout_ms, automatic: true });
+  assert.ok(!JSON.stringify(await ann.request({ do: "contacts" })).includes(stranger.address));
 });
 
 test("a proof that has come in time counts, although the program reads it late", async (t) => {

@@ -80,6 +80,7 @@ pub struct Outgoing {
     pub(crate) trace: bool,
     pub(crate) port: Port,
     pub(crate) policy: Option<Policy>,
+    pub(crate) manner: tom_engine::Manner,
 }
 
 impl Outgoing {
@@ -94,6 +95,7 @@ impl Outgoing {
             trace: false,
             port: Port::default(),
             policy: None,
+            manner: tom_engine::Manner::default(),
         }
     }
 

@@ -26,6 +26,14 @@ pub enum Acceptance {
     Later(RequestId),
 }
 
+/// The fields `quiet` and `automatic` of the request `submit`.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Manner {
+    pub is_quiet: bool,
+    pub is_automatic: bool,
+}
+
 impl<K: Keys> Engine<K> {
     /// Queues a message. On a durable node, it is neither safe nor sent until its record is stored.
     ///
@@ -72,13 +80,28 @@ impl<K: Keys> Engine<K> {
         port: Port,
         message: Outgoing<'_>,
     ) -> Result<Acceptance, RequestError> {
+        self.send_or_wait_as(now, port, Manner::default(), message)
+    }
+
+    /// The same for a message that may be quiet or automatic.
+    ///
+    /// # Errors
+    /// As for [`send_or_wait`](Self::send_or_wait).
+    #[doc(hidden)]
+    pub fn send_or_wait_as(
+        &mut self,
+        now: Instant,
+        port: Port,
+        manner: Manner,
+        message: Outgoing<'_>,
+    ) -> Result<Acceptance, RequestError> {
         self.start(now);
         let submission = Submission {
             id: RequestId(self.last_request + 1),
             caller: Caller::Driver,
             port,
-            is_quiet: false,
-            is_automatic: false,
+            is_quiet: manner.is_quiet,
+            is_automatic: manner.is_automatic,
         };
         let message = self.rooms.ports.protect(port, message);
         if let Some(id) = self.messenger.send_or_wait(submission, message)? {

@@ -29,7 +29,7 @@ use crate::messenger::Messenger;
 use crate::rooms::{CoreFacts, Rooms};
 use crate::{HAS_STREAMS, Output, Recorder, Tamperer};
 pub use config::{Config, TransportConfig};
-pub use messages::Acceptance;
+pub use messages::{Acceptance, Manner};
 pub use setup::Setup;
 
 /// A whole node without I/O. `K` holds its identity.

@@ -40,6 +40,21 @@ impl<K: Keys> Engine<K> {
         self.messenger.peering().join(&peer)
     }
 
+    /// Dials the maker of an invite as far as a message in this manner may.
+    ///
+    /// # Errors
+    /// As for [`join`](Self::join).
+    #[doc(hidden)]
+    pub fn join_as(&mut self, peer: Peer, manner: crate::Manner) -> Result<(), RequestError> {
+        if manner.is_quiet {
+            Ok(())
+        } else if manner.is_automatic {
+            self.messenger.peering().reach(&peer)
+        } else {
+            self.join(peer)
+        }
+    }
+
     /// Sets additional seeds, such as those in a file. They replace those of the last call.
     pub fn list_seeds(&mut self, now: Instant, seeds: Vec<Peer>) {
         self.advance(now);

@@ -64,6 +64,12 @@ pub enum Request {
         port: Option<String>,
         #[serde(default, skip_serializing_if = "core::ops::Not::not")]
         require_hybrid: bool,
+        #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+        trace: bool,
+        #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+        quiet: bool,
+        #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+        automatic: bool,
     },
     /// Send these bytes; answers with the id, then with each state the message reaches.
     Follow {
@@ -103,7 +109,7 @@ pub enum Request {
     Events,
     /// Broadcasts from now on.
     Broadcasts,
-    /// From now on, take many requests about calls and streams at once, each with a tag.
+    /// From now on, take many requests at once, each with a tag.
     Multiplex,
     /// From now on, this connection is a carrier of the node.
     Attach(carrier::Description),

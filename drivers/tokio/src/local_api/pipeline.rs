@@ -91,13 +91,24 @@ impl Pipeline<'_> {
                 life_s,
                 port,
                 require_hybrid,
+                trace,
+                quiet,
+                automatic,
             })) => match self
                 .recipient(to)
                 .and_then(|to| Ok(outgoing(to, &hex, port)?))
             {
                 Ok(message) => {
                     let mut message = message.require_hybrid(require_hybrid);
-                    message.lifetime = life_s.map(Duration::from_secs);
+                    (message.lifetime, message.trace) = (life_s.map(Duration::from_secs), trace);
+                    message.manner = tom_engine::Manner {
+                        is_quiet: quiet,
+                        is_automatic: automatic,
+                    };
+                    if quiet || automatic {
+                        // The node has not joined by its invite.
+                        *self.recipient = None;
+                    }
                     let size = message.bytes.len() + OVERHEAD;
                     let wait = Duration::from_millis(wait_ms);
                     let accepted = self

@@ -260,11 +260,18 @@ async fn answer(
             life_s,
             port,
             require_hybrid,
+            trace,
+            quiet,
+            automatic,
             ..
         } => {
             let wait = Duration::from_millis(wait_ms);
             let mut message = outgoing(recipient(&to)?, &hex, port)?.require_hybrid(require_hybrid);
-            message.lifetime = life_s.map(Duration::from_secs);
+            (message.lifetime, message.trace) = (life_s.map(Duration::from_secs), trace);
+            message.manner = tom_engine::Manner {
+                is_quiet: quiet,
+                is_automatic: automatic,
+            };
             return send(client, message, wait, out).await;
         }
         Request::Follow {

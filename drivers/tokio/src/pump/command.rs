@@ -96,7 +96,7 @@ impl Pump {
         }
         if let Some(peer) = message.peer
             && peer.address != self.engine.address()
-            && let Err(error) = self.engine.join(*peer)
+            && let Err(error) = self.engine.join_as(*peer, message.manner)
         {
             return self.answer_sender(reply, Err(error));
         }
@@ -108,7 +108,10 @@ impl Pump {
             .class(message.class)
             .trace(message.trace)
             .policy(message.policy);
-        match self.engine.send_or_wait(self.now, message.port, outgoing) {
+        match self
+            .engine
+            .send_or_wait_as(self.now, message.port, message.manner, outgoing)
+        {
             Ok(Acceptance::Now(id)) => self.answer_sender(reply, Ok(id)),
             Ok(Acceptance::Later(id)) => _ = self.senders.insert(id, reply),
             Err(error) => self.answer_sender(reply, Err(error)),

@@ -4,8 +4,8 @@ import { type api, ClosedError } from "tom-protocol";
 import type { Accepted } from "../backend.js";
 import { type Connection, failureIn } from "./connection.js";
 
-/** The first version whose `send` has `life_s`. */
-const API_WITH_LIFE = 6;
+/** The first version whose `send` has `life_s`, `quiet`, `trace` and `automatic`. */
+const API_WITH_OPTIONS = 6;
 
 interface Delivery {
   tag: number;
@@ -41,21 +41,23 @@ export class TaggedSends {
     // messages under way, so it can be asked for them.
     if (this.store === "off") return false;
     const { to, port, life_s, require_hybrid = false, quiet = false, trace = false, automatic = false } = request;
+    const hasOptions = this.version >= API_WITH_OPTIONS;
     // The error for a field of the wrong kind would have no tag.
     return (
       isText(to) &&
       isText(port ?? "") &&
       typeof require_hybrid === "boolean" &&
       ((life_s ?? null) === null ||
-        (this.version >= API_WITH_LIFE && Number.isSafeInteger(life_s) && Number(life_s) > 0)) &&
-      [quiet, trace, automatic].every((lacking) => lacking === false)
+        (hasOptions && Number.isSafeInteger(life_s) && Number(life_s) > 0)) &&
+      [quiet, trace, automatic].every((flag) => flag === false || (hasOptions && flag === true))
     );
   }
 
-  send({ to, hex, port, life_s, require_hybrid }: api.SubmitRequest, wait_ms: number): Promise<Accepted> {
+  send(request: api.SubmitRequest, wait_ms: number): Promise<Accepted> {
+    const { to, hex, port, life_s, require_hybrid, quiet, trace, automatic } = request;
     const tag = ++this.#tags;
     return new Promise((resolve, reject) => {
-      this.connection.tell({ do: "send", to, hex, port, life_s, require_hybrid, wait_ms, tag });
+      this.connection.tell({ do: "send", to, hex, port, life_s, require_hybrid, quiet, trace, automatic, wait_ms, tag });
       this.#takers.set(tag, (first) => {
         const failure = failureIn(first);
         if (!first || failure) return reject(failure ?? new ClosedError("the connection to the node has ended"));

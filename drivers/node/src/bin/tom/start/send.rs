@@ -140,6 +140,9 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
             life_s: args.life,
             port: args.port,
             require_hybrid: args.require_hybrid,
+            trace: false,
+            quiet: false,
+            automatic: false,
         })
         .await?;
         let after_the_wait = if outlasts_life {
