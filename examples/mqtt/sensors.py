@@ -12,6 +12,9 @@ import address
 MAX_SENSORS = 4_096
 MAX_VALUES = 32
 MAX_EXPIRY_S = 2**32 - 1
+SETTINGS = ("value", "expire_after", "command_life")
+# The lines below it are not those of the sensor above.
+COMMENTED_ADDRESS = re.compile(r"\s*#.*\btom1[a-z0-9]{50}", re.IGNORECASE)
 
 # The fields of a value, each with its pattern and an example. The patterns also keep
 # code out of the templates that Home Assistant runs.
@@ -64,17 +67,18 @@ def read_sensors(path: Path) -> Sensors:
     sensor = None
     for number, line in enumerate(text.splitlines(), 1):
         words = line.strip().split(maxsplit=1)
+        if COMMENTED_ADDRESS.match(line):
+            sensor = None
         if not words or words[0].startswith("#"):
             continue
         try:
-            if sensor and words[0] == "value":
-                add_value(sensor, shlex.split(line)[1:])
-            elif sensor and words[0] == "expire_after":
-                sensor.expire_after = parse_seconds(words[-1])
-            elif sensor and words[0] == "command_life":
-                sensor.command_life = parse_seconds(words[-1])
+            if words[0] in SETTINGS:
+                add_setting(sensor, line)
             else:
                 sensor = parse_sensor(words)
+                if sensor.address in sensors:
+                    first = sensors[sensor.address].name
+                    raise ValueError(f"this address is listed already, as {first!r}")
                 sensors[sensor.address] = sensor
         except ValueError as why:
             raise ValueError(f"{path}, line {number}: {why}") from why
@@ -95,6 +99,20 @@ def parse_sensor(words: list[str]) -> Sensor:
     if not address.has_checksum(written):
         raise ValueError("this address is mistyped: its checksum does not match")
     return Sensor(written, words[-1])
+
+
+def add_setting(sensor: Sensor | None, line: str) -> None:
+    words = line.strip().split(maxsplit=1)
+    if not sensor:
+        raise ValueError(
+            "this line has no sensor; if its address is commented out, put a # here too"
+        )
+    if words[0] == "value":
+        add_value(sensor, shlex.split(line)[1:])
+    elif getattr(sensor, words[0]) is None:
+        setattr(sensor, words[0], parse_seconds(words[-1]))
+    else:
+        raise ValueError(f"{sensor.name!r} has {words[0]} already")
 
 
 def parse_seconds(word: str) -> int:

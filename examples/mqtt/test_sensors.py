@@ -7,6 +7,7 @@ from pathlib import Path
 from sensors import MAX_VALUES, Sensors, read_sensors
 
 ADDRESS = "tom1qqalp6ag7e3356cnv6vslxqnczqphzqm4rzh3t3mxuxx2svvuhheyak4f2d"
+OTHER = "tom1qrgy4v3jws4mf2e6zd5t63s4unndqgj2kudqz6a0s5s2xvkfw7rnw4lysdd"
 
 
 def read(text: str, encoding: str = "utf-8") -> Sensors:
@@ -47,6 +48,19 @@ class ListTest(unittest.TestCase):
         ):
             with self.subTest(line), self.assertRaisesRegex(ValueError, "line 2: "):
                 read(f"{ADDRESS} Cellar\n  {line}")
+
+    def test_no_line_goes_to_another_sensor(self) -> None:
+        door = f"{ADDRESS} Door\n  command_life 60\n"
+        for rest, refusal in (
+            (f"#{OTHER} Valve\n  expire_after 9", "line 4: .*commented out"),
+            (f" ## broken: {OTHER} Valve\n  value A", "line 4: .*commented out"),
+            (f"{ADDRESS.upper()} Valve", "line 3: .*listed already, as 'Door'"),
+            ("\n  command_life 80000", "line 4: 'Door' has command_life already"),
+        ):
+            with self.subTest(rest), self.assertRaisesRegex(ValueError, refusal):
+                read(door + rest)
+        sensors = read(f"{door}# a remark\n  expire_after 9\n#{OTHER} Valve\n# value A")
+        self.assertEqual([it.expire_after for it in sensors.values()], [9])
 
     def test_the_values_of_a_sensor_are_limited(self) -> None:
         values = "".join(f"value V{number}\n" for number in range(MAX_VALUES + 1))
