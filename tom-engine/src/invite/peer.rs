@@ -9,6 +9,8 @@ use core::str::FromStr;
 
 use tom_core::identity::{AddressError, PublicKey};
 
+use super::pasted::{joined, pasted};
+
 /// A node's address, and where to dial it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Peer {
@@ -43,14 +45,18 @@ pub enum ParsePeerError {
 
 impl Peer {
     /// Parses `ADDRESS@HOST:PORT`, or an [`Invite`](crate::Invite) without its name. Ignores what pasting adds: white
-    /// space, line breaks, quotes, brackets and final punctuation.
+    /// space, line breaks, quotes, brackets, final punctuation, and the text around an invite.
     ///
     /// # Errors
     /// The address, a host or a port is missing or invalid.
     pub fn parse(text: &str) -> Result<Self, ParsePeerError> {
-        let text = pasted(text);
-        let in_uri = after_scheme(&text).is_some();
-        let text = after_scheme(&text).unwrap_or(&text);
+        Self::read(&pasted(text))
+    }
+
+    /// The same for a text with nothing around it.
+    pub(super) fn read(text: &str) -> Result<Self, ParsePeerError> {
+        let in_uri = after_scheme(text).is_some();
+        let text = after_scheme(text).unwrap_or(text);
         let (peer, query) = text.split_once('?').unwrap_or((text, ""));
         let (address, place) = peer.split_once('@').ok_or(ParsePeerError::NoAt)?;
         let address = Self::address_in(address).map_err(ParsePeerError::Address)?;
@@ -119,36 +125,6 @@ pub(crate) fn maker_in(text: &str) -> Option<String> {
         .map(|(maker, _)| maker);
     // An invite that is cut off may have lost its `@`.
     maker.or(body).map(Into::into)
-}
-
-/// Joins pasted lines and removes invisible and leading characters. White space inside a line stays.
-pub(crate) fn pasted(text: &str) -> String {
-    // Quoted lines of an email begin with `>`.
-    let around = |c: char| c.is_whitespace() || c == '>' || is_invisible(c);
-    let lines = text.lines().map(|line| line.trim_matches(around));
-    let line: String = lines.flat_map(str::chars).collect();
-    let line = line
-        .trim_start_matches(|c: char| !c.is_alphanumeric())
-        .replace(is_invisible, "");
-    behind_page(&line).unwrap_or(line)
-}
-
-/// The invite in a link such as `https://example.org/#tom://...`.
-fn behind_page(link: &str) -> Option<String> {
-    let (page, fragment) = link.split_once('#')?;
-    if !page.get(..4)?.eq_ignore_ascii_case("http") {
-        return None;
-    }
-    if after_scheme(fragment).is_some() {
-        return Some(fragment.into());
-    }
-    // Some messengers escape the whole fragment.
-    super::percent_decoded(fragment).filter(|invite| after_scheme(invite).is_some())
-}
-
-/// Line-break and direction marks that phones and web pages insert.
-fn is_invisible(c: char) -> bool {
-    matches!(c, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
 }
 
 /// Removes white space, and anything after the last letter or digit.
@@ -232,7 +208,7 @@ impl Peer {
     /// # Errors
     /// The text is not an address.
     pub fn address_in(text: &str) -> Result<PublicKey, AddressError> {
-        trimmed(&pasted(text)).parse()
+        trimmed(&joined(text)).parse()
     }
 
     /// A peer at known socket addresses.
@@ -347,12 +323,17 @@ impl FromStr for Peer {
 
     /// Parses `ADDRESS@HOST:PORT`. See [`Peer::parse`].
     fn from_str(text: &str) -> Result<Self, PeerError> {
-        Self::parse(text).map_err(|error| match error {
-            ParsePeerError::NoAt => PeerError::NoAt,
-            ParsePeerError::Address(why) => PeerError::Address(why),
-            ParsePeerError::NoPort(text) => PeerError::NoPort(text),
-            ParsePeerError::Host(text) => PeerError::Host(text),
-        })
+        Self::parse(text).map_err(released)
+    }
+}
+
+/// The same error, as the type that earlier releases have.
+pub(super) fn released(error: ParsePeerError) -> PeerError {
+    match error {
+        ParsePeerError::NoAt => PeerError::NoAt,
+        ParsePeerError::Address(why) => PeerError::Address(why),
+        ParsePeerError::NoPort(text) => PeerError::NoPort(text),
+        ParsePeerError::Host(text) => PeerError::Host(text),
     }
 }
 
