@@ -50,9 +50,15 @@ impl AddressBook {
     }
 
     fn describe(&self, address: PublicKey) -> Person {
+        let mut person = self.without_names(address);
+        person.names = self.names_of(address).map(String::from).collect();
+        person
+    }
+
+    fn without_names(&self, address: PublicKey) -> Person {
         Person {
             address: address.into(),
-            names: self.names_of(address).map(String::from).collect(),
+            names: Vec::new(),
             verified: self.verified.contains(&address),
             mark: mark(&address),
             long_mark: mark::long_mark(&address),

@@ -88,11 +88,17 @@ impl StoredBook {
         }
         let record = [address.as_bytes(), name.as_bytes()].concat();
         self.write(outputs, Kind::Name.key(name.as_bytes()), Some(record));
-        self.named.insert(address);
-        if self.book.names.insert(name, address).is_some() {
+        let is_first = self.named.insert(address);
+        if self.book.names.insert(name.clone(), address).is_some() {
             self.index();
         }
-        Ok(self.book.describe(address))
+        // Looking for an address's other names takes a pass over the whole book.
+        if !is_first {
+            return Ok(self.book.describe(address));
+        }
+        let mut person = self.book.without_names(address);
+        person.names.push(name);
+        Ok(person)
     }
 
     pub(crate) fn remove_name(
@@ -130,9 +136,15 @@ impl StoredBook {
         let mut all = self.named.clone();
         all.extend(&self.book.verified);
         all.extend(others.iter().map(|other| other.0));
-        all.into_iter()
-            .map(|address| self.book.describe(address))
-            .collect()
+        let all = all.into_iter();
+        let mut people: Vec<Person> = all.map(|it| self.book.without_names(it)).collect();
+        for (name, address) in &self.book.names {
+            let found = people.binary_search_by(|person| person.address.0.cmp(address));
+            if let Some(person) = found.ok().and_then(|at| people.get_mut(at)) {
+                person.names.push(name.clone());
+            }
+        }
+        people
     }
 
     pub(crate) fn restore(&mut self, kind: Kind, record: &[u8]) -> Result<(), BadRecord> {

@@ -1,14 +1,17 @@
 //! Changes only those lines of the file `names` that a change concerns, so that its user's comments stay.
 
-use std::collections::BTreeSet;
+use super::unicode::nfc;
+use super::{Names, answered, verified};
+use crate::Address;
 
-use super::{Names, answered, petname, verified};
+pub(super) fn line(name: &str, address: &Address) -> String {
+    format!("{name} {address}\n")
+}
 
-/// The text of the file, once it has these names. Its lines are known to be sound.
-pub(super) fn rewrite(old: &str, names: &Names) -> String {
+/// The text of the file that `old` was read from, once it has the `new` names.
+pub(super) fn rewrite(old: &Names, new: &Names) -> String {
     let mut text = String::new();
-    let mut written = BTreeSet::new();
-    for line in old.lines() {
+    for line in old.file.text().lines() {
         if answered::parse(line).is_some() || verified::parse(line).is_some() {
             continue;
         }
@@ -21,16 +24,20 @@ pub(super) fn rewrite(old: &str, names: &Names) -> String {
             text.extend([line, "\n"]);
             continue;
         };
-        let name = petname(name).unwrap_or_default();
-        if let Some(address) = names.get(&name)
-            && written.insert(name)
-        {
-            text.extend([&line.replacen(old_address, &address.to_string(), 1), "\n"]);
+        let name = nfc(name);
+        match new.book.names.get(&name) {
+            None => {}
+            address if address == old.book.names.get(&name) => text.extend([line, "\n"]),
+            Some(address) => {
+                text.extend([&line.replacen(old_address, &address.to_string(), 1), "\n"]);
+            }
         }
     }
-    let new = names.iter().filter(|(name, _)| !written.contains(*name));
-    text.extend(new.map(|(name, address)| format!("{name} {address}\n")));
-    text.extend(names.answered.iter().map(answered::line));
-    text.extend(names.book.verified.iter().map(verified::line));
+    let added = new
+        .iter()
+        .filter(|(name, _)| !old.book.names.contains_key(*name));
+    text.extend(added.map(|(name, address)| line(name, address)));
+    text.extend(new.answered.iter().map(answered::line));
+    text.extend(new.book.verified.iter().map(verified::line));
     text
 }

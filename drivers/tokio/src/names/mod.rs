@@ -6,14 +6,16 @@
 
 // | file | subject |
 // |---|---|
-// | `mod.rs` | your petnames, and their file |
+// | `mod.rs` | your petnames |
 // | `answered.rs` | the names in invites that you have only written to |
 // | `claimed.rs` | how a claimed name is shown, and what it looks like |
+// | `file.rs` | reading the file only if it has changed, and adding a line to it |
 // | `lines.rs` | changing the file, with its comments |
 // | `verified.rs` | the addresses whose safety number you have compared |
 
 mod answered;
 mod claimed;
+mod file;
 mod lines;
 mod unicode;
 mod verified;
@@ -23,6 +25,7 @@ pub use claimed::{claimed, is_claimed};
 use std::io;
 use std::path::PathBuf;
 
+use file::File;
 use tom_engine::people::AddressBook;
 use unicode::{is_allowed, nfc};
 
@@ -34,10 +37,11 @@ const MAX_LEN: usize = 32;
 /// Your petnames. They are stored in the data directory's file `names`, one `NAME ADDRESS` per line.
 #[derive(Clone, Debug)]
 pub struct Names {
-    path: PathBuf,
+    file: File,
     book: AddressBook,
     /// The latest first.
     answered: Vec<(String, Address)>,
+    reads: u64,
 }
 
 /// Why the file of petnames cannot be read or changed.
@@ -79,17 +83,13 @@ impl Names {
     /// # Errors
     /// It cannot be read, or a line of it is wrong.
     pub fn open(path: impl Into<PathBuf>) -> Result<Self, NameError> {
-        Self::read(path.into()).map(|(names, _)| names)
+        let path = path.into();
+        let file = File::read(path.clone()).map_err(|source| NameError::File { path, source })?;
+        Self::parse(file)
     }
 
-    /// Also returns the file's text.
-    fn read(path: PathBuf) -> Result<(Self, String), NameError> {
-        let text = match folder::read_to_string(&path) {
-            Ok(text) => text,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
-            Err(source) => return Err(NameError::File { path, source }),
-        };
-        let text = text.trim_start_matches('\u{feff}');
+    fn parse(file: File) -> Result<Self, NameError> {
+        let text = file.text();
         let mut book = AddressBook::default();
         for (at, line) in text.lines().enumerate() {
             let line = line.split('#').next().unwrap_or_default();
@@ -102,19 +102,65 @@ impl Names {
                     book.names.insert(name, address);
                 }
                 _ => {
-                    let line = at + 1;
+                    let (path, line) = (file.path.clone(), at + 1);
                     return Err(NameError::Line { path, line });
                 }
             }
         }
         let answered = text.lines().filter_map(answered::parse).collect();
         book.verified = text.lines().filter_map(verified::parse).collect();
-        let names = Self {
-            path,
+        Ok(Self {
+            file,
             book,
             answered,
-        };
-        Ok((names, text.into()))
+            reads: 0,
+        })
+    }
+
+    /// Takes up what others have written to the file. Returns whether there was anything.
+    pub(crate) fn refresh(&mut self) -> Result<bool, NameError> {
+        if self.file.is_current() {
+            return Ok(false);
+        }
+        self.reread()
+    }
+
+    /// The same, without trusting the file's size and times. Parsing is what takes long.
+    fn reread(&mut self) -> Result<bool, NameError> {
+        let file = File::read(self.file.path.clone()).map_err(|why| self.unusable(why))?;
+        let has_changed = file.text() != self.file.text();
+        if has_changed {
+            *self = Self {
+                reads: self.reads + 1,
+                ..Self::parse(file)?
+            };
+        } else {
+            self.file = file;
+        }
+        Ok(has_changed)
+    }
+
+    /// How often the changes of others have been taken up.
+    pub(crate) const fn reads(&self) -> u64 {
+        self.reads
+    }
+
+    fn unusable(&self, source: io::Error) -> NameError {
+        let path = self.file.path.clone();
+        NameError::File { path, source }
+    }
+
+    /// Keeps other writers out, and takes up what they have written.
+    fn take_turn(&mut self) -> Result<folder::Turn, NameError> {
+        let turn = folder::take_turn(&self.file.path).map_err(|why| self.unusable(why))?;
+        self.refresh()?;
+        Ok(turn)
+    }
+
+    fn append(&mut self, line: &str, turn: &folder::Turn) -> Result<(), NameError> {
+        self.file
+            .append(line, turn)
+            .map_err(|why| self.unusable(why))
     }
 
     /// The address with this name.
@@ -143,10 +189,19 @@ impl Names {
     /// The name is invalid, or the file cannot be written. Nothing has changed.
     pub fn set(&mut self, name: &str, address: Address) -> Result<Option<Address>, NameError> {
         let name = petname(name)?;
-        self.change(|names| {
-            names.answered.retain(|(_, other)| *other != address);
-            names.book.names.insert(name, address)
-        })
+        let turn = self.take_turn()?;
+        let is_answered = self.answered.iter().any(|(_, other)| *other == address);
+        match self.book.names.get(&name) {
+            Some(old) if !is_answered && *old == address => Ok(Some(address)),
+            None if !is_answered => {
+                self.append(&lines::line(&name, &address), &turn)?;
+                Ok(self.book.names.insert(name, address))
+            }
+            _ => self.rewrite(&turn, |names| {
+                names.answered.retain(|(_, other)| *other != address);
+                names.book.names.insert(name, address)
+            }),
+        }
     }
 
     /// Removes a name and returns its address.
@@ -167,45 +222,27 @@ impl Names {
         &self.book
     }
 
-    /// Writes what differs between this book and the one that was read. What others have written since stays.
-    pub(crate) fn set_book(&mut self, book: &AddressBook) -> Result<(), NameError> {
-        if self.book == *book {
-            return Ok(());
-        }
-        let old = self.book.clone();
-        self.change(|names| {
-            let is_removed =
-                |name: &String| old.names.contains_key(name) && !book.names.contains_key(name);
-            names.book.names.retain(|name, _| !is_removed(name));
-            for (name, address) in &book.names {
-                if old.names.get(name) != Some(address) {
-                    names.book.names.insert(name.clone(), *address);
-                }
-            }
-            for address in old.verified.iter().chain(&book.verified) {
-                let is_verified = book.verified.contains(address);
-                if is_verified != old.verified.contains(address) {
-                    let _had_room_in_that_book = names.book.set_verified(*address, is_verified);
-                }
-            }
-            names
-                .answered
-                .retain(|(_, address)| book.names_of(*address).next().is_none());
-        })
-    }
-
     /// Applies a change to the file as it is now, since other processes change it too.
     fn change<T>(&mut self, change: impl FnOnce(&mut Self) -> T) -> Result<T, NameError> {
-        let unusable = |source| NameError::File {
-            path: self.path.clone(),
-            source,
-        };
-        let _turn = folder::take_turn(&self.path).map_err(unusable)?;
-        let (mut changed, text) = Self::read(self.path.clone())?;
-        let before = change(&mut changed);
-        folder::replace(&self.path, &lines::rewrite(&text, &changed)).map_err(unusable)?;
+        let turn = self.take_turn()?;
+        self.rewrite(&turn, change)
+    }
+
+    fn rewrite<T>(
+        &mut self,
+        turn: &folder::Turn,
+        change: impl FnOnce(&mut Self) -> T,
+    ) -> Result<T, NameError> {
+        self.reread()?;
+        let mut changed = self.clone();
+        let result = change(&mut changed);
+        let text = lines::rewrite(self, &changed);
+        changed
+            .file
+            .replace(text, turn)
+            .map_err(|why| self.unusable(why))?;
         *self = changed;
-        Ok(before)
+        Ok(result)
     }
 
     /// The petnames that are similar to `text`, the closest first.

@@ -24,7 +24,7 @@ fn names_are_kept_changed_and_forgotten() {
     assert_eq!(book.of(&somebody(1)), Some("bob"));
     assert_eq!(book.set("bob", somebody(3)).unwrap(), Some(somebody(1)));
     assert_eq!(book.remove("Zoë").unwrap(), Some(somebody(2)));
-    let again = Names::open(&book.path).unwrap();
+    let again = Names::open(&book.file.path).unwrap();
     assert_eq!(again.iter().collect::<Vec<_>>(), [("bob", &somebody(3))]);
 }
 
@@ -59,10 +59,10 @@ fn what_could_be_something_else_is_no_name() {
 fn a_damaged_file_is_told_and_not_overwritten() {
     let (book, _place) = book_with("damaged", &["bob"]);
     let text = format!("# people\nbob {}\nanna tom1x\n", somebody(1));
-    std::fs::write(&book.path, &text).unwrap();
-    let error = Names::open(&book.path).unwrap_err();
+    std::fs::write(&book.file.path, &text).unwrap();
+    let error = Names::open(&book.file.path).unwrap_err();
     assert!(error.to_string().contains("line 3"), "{error}");
-    assert_eq!(std::fs::read_to_string(&book.path).unwrap(), text);
+    assert_eq!(std::fs::read_to_string(&book.file.path).unwrap(), text);
 }
 
 #[test]
@@ -125,7 +125,7 @@ fn the_name_in_an_answered_invite_is_kept_but_is_no_petname() {
     let (mut book, _place) = book_with("answered", &["Ben"]);
     book.set_answered("Ann", somebody(2)).unwrap();
     book.set_answered("Ann", somebody(3)).unwrap();
-    let mut names = Names::open(&book.path).unwrap();
+    let mut names = Names::open(&book.file.path).unwrap();
     assert_eq!((names.get("Ann"), names.of(&somebody(2))), (None, None));
     assert_eq!(names.answered().count(), 2);
     names.set("Ann", somebody(2)).unwrap();
@@ -150,7 +150,7 @@ fn a_verification_stays_with_the_address_when_its_name_goes_to_another() {
     let (mut book, _place) = book_with("verified", &["ann"]);
     book.set_verified(somebody(1), true).unwrap();
     book.set("ann", somebody(2)).unwrap();
-    let names = Names::open(&book.path).unwrap();
+    let names = Names::open(&book.file.path).unwrap();
     assert!(names.is_verified(&somebody(1)));
     assert!(!names.is_verified(&somebody(2)));
 }
@@ -189,7 +189,7 @@ fn writers_side_by_side_lose_no_name() {
             });
         }
     });
-    let all = Names::open(&book.path).unwrap();
+    let all = Names::open(&book.file.path).unwrap();
     assert_eq!((all.iter().count(), all.verified().count()), (16, 16));
 }
 
@@ -198,12 +198,43 @@ fn a_change_keeps_the_users_comments_and_order() {
     let (mut book, _place) = book_with("comments", &[]);
     let [one, two, three] = [1, 2, 3].map(somebody);
     let text = format!("# family\nMum  {one} # her laptop\n\nDad {two} # old\n");
-    std::fs::write(&book.path, text).unwrap();
+    std::fs::write(&book.file.path, text).unwrap();
     book.set("Mum", three).unwrap();
     book.remove("Dad").unwrap();
     book.set("Ann", one).unwrap();
     assert_eq!(
-        std::fs::read_to_string(&book.path).unwrap(),
+        std::fs::read_to_string(&book.file.path).unwrap(),
         format!("# family\nMum  {three} # her laptop\n\nAnn {one}\n")
     );
+}
+
+#[test]
+fn new_names_are_added_without_reading_or_replacing_the_whole_file() {
+    let (mut book, place) = book_with("appended", &["first"]);
+    let mut replaced = 0;
+    for number in 0..200 {
+        // An open file stays as it is when another takes its place.
+        let before = std::fs::File::open(place.path()).unwrap();
+        let len = before.metadata().unwrap().len();
+        book.set(&format!("n{number}"), somebody(number)).unwrap();
+        replaced += usize::from(before.metadata().unwrap().len() == len);
+        assert!(book.file.is_current());
+    }
+    assert_eq!(replaced, 3, "once for each page");
+    assert!(Names::open(place.path()).unwrap().book == book.book);
+}
+
+#[test]
+fn an_edit_between_two_names_stays_even_without_its_last_line_break() {
+    let (mut book, place) = book_with("edited", &["ann", "ben"]);
+    let [one, two, three] = [1, 2, 3].map(somebody);
+    for end in ["", "\n\0\0\0"] {
+        std::fs::write(place.path(), format!("Ann {one}\nBen {two}{end}")).unwrap();
+        book.set("Cat", three).unwrap();
+        assert_eq!(
+            std::fs::read_to_string(place.path()).unwrap(),
+            format!("Ann {one}\nBen {two}\nCat {three}\n")
+        );
+        assert_eq!((book.get("Ann"), book.get("ann")), (Some(one), None));
+    }
 }

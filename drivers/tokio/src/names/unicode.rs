@@ -7,7 +7,7 @@ use crate::flavour::ROUTER;
 
 /// The canonical composition.
 pub(super) fn nfc(text: &str) -> String {
-    if ROUTER {
+    if ROUTER || text.is_ascii() {
         text.into()
     } else {
         text.nfc().collect()

@@ -1,5 +1,7 @@
 //! The addresses whose safety number the user has compared. In the file each is a comment, which earlier releases skip.
 
+use tom_engine::people::AddressBook;
+
 use super::{NameError, Names};
 use crate::Address;
 
@@ -32,10 +34,20 @@ impl Names {
     /// # Errors
     /// Too many are verified, or the file cannot be written. Nothing has changed.
     pub fn set_verified(&mut self, address: Address, is_verified: bool) -> Result<(), NameError> {
-        let mut book = self.book.clone();
-        if !book.set_verified(address, is_verified) {
+        let turn = self.take_turn()?;
+        if is_verified == self.is_verified(&address) {
+            return Ok(());
+        }
+        if !is_verified {
+            return self.rewrite(&turn, |names| {
+                names.book.verified.retain(|other| *other != address);
+            });
+        }
+        if self.book.verified.len() >= AddressBook::CAPACITY {
             return Err(NameError::TooManyVerified);
         }
-        self.set_book(&book)
+        self.append(&line(&address), &turn)?;
+        self.book.verified.push(address);
+        Ok(())
     }
 }

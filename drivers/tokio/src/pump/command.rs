@@ -184,7 +184,7 @@ impl Pump {
 
     fn request(&mut self, request: Request) -> Result<RequestId, RequestError> {
         #[cfg(feature = "names")]
-        if let Some(file) = self.names.as_ref().filter(|_| !crate::flavour::ROUTER) {
+        if let Some(file) = self.names.as_mut().filter(|_| !crate::flavour::ROUTER) {
             return file.request(&mut self.engine, self.now, request);
         }
         Ok(self.engine.request(self.now, request)?)

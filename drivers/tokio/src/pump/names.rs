@@ -1,23 +1,47 @@
 //! Keeps the engine's address book in the file `names`, which the user and the command may edit too.
 
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
 
 use tom_engine::api::{Code, Request, RequestError, RequestId};
+use tom_engine::people::AddressBook;
 
+use crate::Address;
 use crate::media::Engine;
-use crate::names::{Names, petname};
+use crate::names::{NameError, Names, petname};
 
 pub(crate) struct NamesFile {
     path: PathBuf,
-    modified: Option<SystemTime>,
+    /// `None` until the file could be read.
+    names: Option<Names>,
+}
+
+/// The entry of the book that a request may change.
+enum Entry {
+    Name(String),
+    Verification(Address),
+}
+
+impl Entry {
+    /// Makes the file agree with the engine's book about it.
+    fn write(&self, book: &AddressBook, names: &mut Names) -> Result<(), NameError> {
+        match self {
+            Self::Name(name) => match book.names.get(name) {
+                address if address == names.book().names.get(name) => Ok(()),
+                Some(address) => names.set(name, *address).map(drop),
+                None => names.remove(name).map(drop),
+            },
+            Self::Verification(address) => {
+                names.set_verified(*address, book.verified.contains(address))
+            }
+        }
+    }
 }
 
 impl NamesFile {
     pub(crate) fn open(dir: &Path, engine: &mut Engine) -> Self {
         let mut file = Self {
             path: dir.join("names"),
-            modified: None,
+            names: None,
         };
         file.follow(engine);
         file
@@ -25,15 +49,23 @@ impl NamesFile {
 
     /// Reads the file if it has changed.
     pub(super) fn follow(&mut self, engine: &mut Engine) {
-        let modified = self.path.metadata().and_then(|about| about.modified()).ok();
-        if std::mem::replace(&mut self.modified, modified) != modified {
-            let _each_use_of_a_name_says_why = self.read(engine);
+        if self.names.is_some() || self.path.exists() {
+            let _each_use_of_a_name_says_why = self.current(engine);
         }
     }
 
-    fn read(&self, engine: &mut Engine) -> Result<Names, RequestError> {
-        let names = Names::open(&self.path).map_err(|why| RequestError::coded(Code::Disk, why))?;
-        engine.set_address_book(names.book().clone());
+    /// The names as they are now. The engine has them too.
+    fn current(&mut self, engine: &mut Engine) -> Result<&mut Names, NameError> {
+        let (names, has_changed) = match &mut self.names {
+            Some(names) => {
+                let has_changed = names.refresh()?;
+                (names, has_changed)
+            }
+            unread @ None => (unread.insert(Names::open(&self.path)?), true),
+        };
+        if has_changed {
+            engine.set_address_book(names.book().clone());
+        }
         Ok(names)
     }
 
@@ -43,26 +75,34 @@ impl NamesFile {
         reason = "the others do not concern the book"
     )]
     pub(super) fn request(
-        &self,
+        &mut self,
         engine: &mut Engine,
         now: tom_core::time::Instant,
         mut request: Request,
     ) -> Result<RequestId, RequestError> {
-        let checked =
-            |name: &str| petname(name).map_err(|why| RequestError::Input(why.to_string()));
-        match &mut request {
-            Request::SetName(set) => set.name = checked(&set.name)?,
-            Request::RemoveName(remove) => remove.name = checked(&remove.name)?,
-            Request::SetVerified(_) | Request::People(_) => {}
+        let normalise = |name: &mut String| {
+            *name = petname(name).map_err(|why| RequestError::Input(why.to_string()))?;
+            Ok::<_, RequestError>(Entry::Name(name.clone()))
+        };
+        let entry = match &mut request {
+            Request::SetName(set) => Some(normalise(&mut set.name)?),
+            Request::RemoveName(remove) => Some(normalise(&mut remove.name)?),
+            Request::SetVerified(set) => Some(Entry::Verification(set.address.0)),
+            Request::People(_) => None,
             _ => return Ok(engine.request(now, request)?),
-        }
-        let mut names = self.read(engine)?;
+        };
+        let unusable = |why| RequestError::coded(Code::Disk, why);
+        let names = self.current(engine).map_err(unusable)?;
         let id = engine.request(now, request)?;
-        if let Err(why) = names.set_book(engine.address_book()) {
-            engine.cancel(id);
+        let reads = names.reads();
+        let written = entry.map_or(Ok(()), |entry| entry.write(engine.address_book(), names));
+        // Another process may have had its turn just before this one.
+        if written.is_err() || names.reads() != reads {
             engine.set_address_book(names.book().clone());
-            return Err(RequestError::coded(Code::Disk, why));
         }
+        written
+            .map_err(unusable)
+            .inspect_err(|_| engine.cancel(id))?;
         Ok(id)
     }
 }
