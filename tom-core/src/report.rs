@@ -123,6 +123,12 @@ pub struct UnsettledMessage {
     pub carriers: u8,
     /// Whether the message waits for a pair key. `Node::pair_status` says why there is none.
     pub awaits_key: bool,
+    /// Whether the message never leaves without a pair key.
+    #[doc(hidden)]
+    pub requires_key: bool,
+    /// Whether the recipient's size limit, which was unknown when the message was accepted, rules it out. Spec ENV-8.
+    #[doc(hidden)]
+    pub is_too_long: bool,
 }
 
 impl UnsettledMessage {
@@ -141,6 +147,8 @@ impl UnsettledMessage {
             holders: 0,
             carriers: 0,
             awaits_key: false,
+            requires_key: false,
+            is_too_long: false,
         }
     }
 }

@@ -1,12 +1,12 @@
-"""The codes that the table does not provoke. Each test has the situation, but may not look at the code."""
+"""The codes that the table does not provoke. Each test provokes its code, and asserts it."""
 
 from .codes import elsewhere
 
 elsewhere(
     "failed",
     "it stands for causes that no two doors share",
-    "drivers/node/tests/local_api/schema.rs",
-    "ask_about_the_network",
+    "drivers/node/tests/commands.rs",
+    "a_failure_without_a_code_of_its_own_has_the_general_one",
 )
 elsewhere(
     "busy",
@@ -23,14 +23,14 @@ elsewhere(
 elsewhere(
     "not_accepted",
     "it needs a full outbox or disk, and only the command and Python have it",
-    "bindings/python/tests/test_client.py",
-    "test_the_timeout_covers_a_full_outbox",
+    "drivers/node/tests/waiting/reasons.rs",
+    "a_command_that_waits_for_the_disk_goes_on_once_there_is_room",
 )
 elsewhere(
     "no_clock",
     "a namespace has no wall clock of its own",
-    "bindings/python/tests/test_engine.py",
-    "test_refusals_name_their_reason",
+    "tom-engine/src/tests/requests.rs",
+    "a_node_without_a_clock_accepts_no_message",
 )
 elsewhere(
     "not_stored",
@@ -41,14 +41,14 @@ elsewhere(
 elsewhere(
     "expired",
     "it comes five minutes after a message's life",
-    "bindings/python/tests/test_engine.py",
-    "test_a_message_without_a_route_expires",
+    "drivers/node/tests/engine.rs",
+    "a_message_whose_life_is_ended_while_it_is_awaited_has_expired",
 )
 elsewhere(
     "last_anchor",
     "it needs four billion versions, or a stolen key",
-    "tom-core/tests/ring/roles/anchor.rs",
-    "the_last_version_has_no_successor",
+    "tom-engine/src/tests/requests.rs",
+    "an_anchor_with_the_last_version_cannot_be_set",
 )
 elsewhere(
     "peer_busy",
@@ -65,8 +65,8 @@ elsewhere(
 elsewhere(
     "violation",
     "no real node breaks the protocol",
-    "tom-engine/src/streams/halves.rs",
-    "bytes_beyond_the_credit_or_the_end_and_too_many_gaps_are_violations",
+    "tom-engine/src/streams/tests.rs",
+    "a_peer_that_sends_beyond_its_credit_ends_the_stream_with_a_violation",
 )
 elsewhere(
     "too_many_streams",
@@ -89,8 +89,8 @@ elsewhere(
 elsewhere(
     "roster_full",
     "it needs a long history of changes",
-    "tom-engine/src/tests/above/rosters.rs",
-    "an_admin_that_fills_the_roster_leaves_its_owner_room_to_seal_the_log",
+    "tom-engine/src/groups/tests.rs",
+    "a_full_roster_takes_no_further_admin",
 )
 elsewhere(
     "posts_full",
@@ -107,26 +107,26 @@ elsewhere(
 elsewhere(
     "awaits_room",
     "it needs more messages than memory holds",
-    "tom-engine/src/tests/spool.rs",
-    "a_full_store_names_whose_it_is_and_leaves_room_for_others",
+    "tom-engine/src/tests/above/waits.rs",
+    "a_backlog_waits_for_its_turn_and_for_room_and_a_new_message_for_the_disk",
 )
 elsewhere(
     "awaits_disk",
     "with a sound disk it passes before one can look",
-    "tom-engine/src/tests/requests.rs",
-    "an_anchor_that_is_never_stored_fails_after_a_minute",
+    "tom-engine/src/tests/above/waits.rs",
+    "a_backlog_waits_for_its_turn_and_for_room_and_a_new_message_for_the_disk",
 )
 elsewhere(
     "awaits_turn",
     "it needs a backlog beyond a session's window",
-    "tom-core/tests/delivery_truth.rs",
-    "a_long_first_message_waits_for_a_session_and_a_backlog_for_its_window",
+    "tom-engine/src/tests/above/waits.rs",
+    "a_backlog_waits_for_its_turn_and_for_room_and_a_new_message_for_the_disk",
 )
 elsewhere(
     "awaits_unpin",
     "it needs a friend who goes back to an earlier release",
-    "bindings/js/tests/pin.test.ts",
-    "a message to a pinned friend who has turned classical",
+    "tom-engine/src/tests/above/waits.rs",
+    "a_pinned_recipient_that_has_turned_classical_needs_an_unpin",
 )
 elsewhere(
     "stream_closed",

@@ -4,7 +4,7 @@ import socket
 
 from ..adapters.door import HOST
 from ..adapters.libraries import Classical
-from ..scene import ABSENT, Scene
+from ..scene import ABSENT, Scene, deliver
 from ..table import situation
 from ..verdicts import GLANCE_MS, code_of, until
 from .codes import await_listed, raises
@@ -86,17 +86,19 @@ def absent_recipient(scene: Scene) -> None:
 @situation("code awaits_route")
 def no_neighbour(scene: Scene) -> None:
     door, friend = scene.door, scene.friend
-    # A missing key would be named first.
-    door.ask("submit", to=friend.address, hex="00", require_hybrid=True)
-    until("the proof", lambda: not door.ask("outbox"))
+    address = friend.address
     friend.stop()
     until("the link's end", lambda: not door.ask("status")["links"])
-    sent = door.ask("submit", to=friend.address, hex="00")
-    await_listed(door, "outbox", "awaits_route", id=sent["id"])
+    # The stranger's key is missing too.
+    for to in (address, ABSENT):
+        sent = door.ask("submit", to=to, hex="00", require_hybrid=True)
+        await_listed(door, "outbox", "awaits_route", id=sent["id"])
 
 
 @situation("code awaits_key", shared=True)
 def hybrid_for_an_absent_recipient(scene: Scene) -> None:
+    # Without a link, that would be named instead.
+    deliver(scene.door, scene.friend)
     sent = scene.door.ask("submit", to=ABSENT, hex="00", require_hybrid=True)
     await_listed(scene.door, "outbox", "awaits_key", id=sent["id"])
 

@@ -82,6 +82,14 @@ fn status_without_a_node_says_how_to_start_one() {
 }
 
 #[test]
+fn a_failure_without_a_code_of_its_own_has_the_general_one() {
+    let dir = Dir::new("failed");
+    std::fs::create_dir_all(dir.path().join("names")).unwrap();
+    let (code, _, err) = dir.run(&["--json", "names"]);
+    assert!(code == 1 && err.contains(r#""code":"failed""#), "{err}");
+}
+
+#[test]
 fn status_tells_of_the_running_node_and_a_second_one_is_refused() {
     let dir = Dir::new("running");
     let node = Node::start(&dir, &["--listen", "127.0.0.1:0"]);

@@ -66,6 +66,21 @@ async fn a_typed_request_gives_its_own_reply_or_its_error() {
 }
 
 #[tokio::test]
+async fn a_message_whose_life_is_ended_while_it_is_awaited_has_expired() {
+    let node = member().start().await.unwrap();
+    let recall = async {
+        loop {
+            if let Some(message) = node.request(request::Outbox::new()).await.unwrap().pop() {
+                return node.request(request::Recall::new(message.id)).await;
+            }
+        }
+    };
+    let (delivery, recalled) = tokio::join!(node.deliver(crate::common::SOMEBODY, "hi"), recall);
+    recalled.unwrap();
+    assert_eq!(delivery.unwrap_err().code(), tom::api::Code::Expired);
+}
+
+#[tokio::test]
 async fn a_missing_proof_is_an_error_and_the_reason_is_reported() {
     let transport = tom::TransportConfig {
         dial_timeout: Duration::from_millis(200),

@@ -191,10 +191,15 @@ impl Sessions<'_> {
         content_len: usize,
     ) -> Option<Sid> {
         let session = self.sending(now, config, at)?;
-        let trailer = usize::from(CAN_OWN_DEVICES && session.has_deadlines) * TRAILER_LEN;
-        let fits =
-            content_len + trailer + 29 + TAG_LEN <= session.peer.max_envelope.bytes() as usize;
-        fits.then_some(session.sid)
+        fits(session, content_len).then_some(session.sid)
+    }
+
+    /// Whether the contact's latest session shows that it cannot take this much content. Spec ENV-8.
+    #[cfg(feature = "open")]
+    pub(crate) fn is_too_long(&self, at: ContactRef, content_len: usize) -> bool {
+        let sid = self.contacts.get(at).and_then(|contact| contact.send);
+        let session = sid.and_then(|sid| self.sessions.get(self.sessions.find(&sid.0)?));
+        session.is_some_and(|session| !fits(session, content_len))
     }
 
     /// Leaves a long message unsealed, under a random id, until a session gives the recipient's
@@ -418,6 +423,12 @@ impl Sessions<'_> {
             .get(contact)
             .is_some_and(|contact| contact.pending < most)
     }
+}
+
+#[inline(always)]
+fn fits(session: &super::Session, content_len: usize) -> bool {
+    let trailer = usize::from(CAN_OWN_DEVICES && session.has_deadlines) * TRAILER_LEN;
+    content_len + trailer + 29 + TAG_LEN <= session.peer.max_envelope.bytes() as usize
 }
 
 pub(crate) fn is_for_application(content: &[u8]) -> bool {

@@ -158,7 +158,7 @@ codes! {
     AwaitsHybrid = "awaits_hybrid", FINAL;
     /// Its recipient has lost its post-quantum encryption. It waits for `unpin`.
     AwaitsUnpin = "awaits_unpin", FINAL;
-    /// It waits for a neighbour that can take it.
+    /// It waits for a neighbour that can take it: the node has no link, or knows no way to its recipient.
     AwaitsRoute = "awaits_route", FINAL;
     /// It waits for the other node, which may be away.
     AwaitsPeer = "awaits_peer", FINAL;

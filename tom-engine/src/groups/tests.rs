@@ -119,6 +119,29 @@ fn invite(owner: &mut Node, guest: &mut Node) -> Hex {
 }
 
 #[test]
+fn a_full_roster_takes_no_further_admin() {
+    let mut owner = Node::new(1);
+    let mut guest = Node::new(2);
+    let id = invite(&mut owner, &mut guest);
+    let accept = request::AcceptInvitation::new(id.clone());
+    guest
+        .groups
+        .accept_invitation(&mut guest.bench, &accept)
+        .unwrap();
+    talk(&mut owner, &mut guest);
+    let group = owner.groups.table.all.values_mut().next().unwrap();
+    let addition = crate::wire::roster::Change::Add {
+        key: key(2),
+        stay: 1,
+        class: 2,
+    };
+    while group.sign(&mut owner.bench, addition).is_ok() {}
+    let promote = request::SetAdmin::new(id, key(2).into(), true);
+    let refusal = owner.groups.set_admin(&mut owner.bench, &promote);
+    assert_eq!(refusal.unwrap_err().code(), crate::api::Code::RosterFull);
+}
+
+#[test]
 fn an_invitation_alone_gives_the_room_no_work() {
     let mut owner = Node::new(1);
     let mut guest = Node::new(2);

@@ -138,6 +138,12 @@ impl Links {
         self.dialable().any(|link| link.peer == *peer)
     }
 
+    /// The other ends of the live links and of a radio's.
+    pub(crate) fn peers(&self) -> Vec<PublicKey> {
+        let live = self.live.values().map(|link| link.peer);
+        live.chain(self.radio.values().copied()).collect()
+    }
+
     fn dialable(&self) -> impl Iterator<Item = &Link> {
         let links = self.live.values();
         links.filter(|link| link.transport != TransportKind::Carrier)

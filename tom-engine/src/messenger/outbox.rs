@@ -12,12 +12,13 @@ use tom_core::time::Span;
 use tom_core::wire::port::PortHeader;
 use tom_core::wire::{MessageId, Reference};
 
-use super::waits;
+use super::waits::{self, Way};
 use crate::api::{Event, reply};
 use crate::base::Base;
+use crate::links::Links;
 use crate::order::Numbering;
 use crate::rendezvous::Rendezvous;
-use crate::sorted::SortedMap;
+use crate::sorted::{SortedMap, SortedSet};
 use crate::spool::{Clock, MaybeSpool};
 use crate::store_key::BadRecord;
 use crate::{Output, Port, StoreKey};
@@ -164,13 +165,24 @@ impl Outbox {
         &self,
         base: &mut Base<K>,
         spool: &MaybeSpool,
+        links: &Links,
         rendezvous: &Rendezvous,
     ) -> Vec<reply::Unsettled> {
         let now = base.time().as_secs();
+        let mut known = links.peers();
+        let has_link = !known.is_empty();
+        known.extend(base.node.known_peers().iter().map(|peer| peer.key));
+        let known = SortedSet::from_iter(known);
         let mut listed = Vec::new();
         for message in self.unsettled(base, spool) {
             let search = rendezvous.progress_with(base.now, &message.to);
-            let (code, reason) = waits::explain(&message, &base.encryption(&message.to), search);
+            let way = match (has_link, known.contains(&message.to)) {
+                (false, _) => Way::NoLink,
+                (true, false) => Way::Unknown,
+                (true, true) => Way::Known,
+            };
+            let pair = base.encryption(&message.to);
+            let (code, reason) = waits::explain(&message, &pair, way, search);
             listed.push(reply::Unsettled {
                 id: message.id.into(),
                 to: message.to.into(),

@@ -7,12 +7,29 @@ use crate::api::Code;
 use crate::api::reply::Encryption;
 use crate::rendezvous::Progress;
 
-/// A missing key comes first, since only there may the user have to act.
+/// How far this node's links lead towards a recipient.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Way {
+    NoLink,
+    /// No link goes to the recipient, and the open network has not told of it.
+    Unknown,
+    Known,
+}
+
+const NO_LINK: &str = "this node has no link to any other; join by an invite";
+const NO_WAY: &str = "no way to its recipient is known; they may be away, or you need their invite";
+
+/// What no link would mend comes first. A key is named only if the message could leave with it.
 pub(super) fn explain(
     message: &UnsettledMessage,
     pair: &Encryption,
+    way: Way,
     search: Option<Progress>,
 ) -> (Code, &'static str) {
+    if message.is_too_long {
+        let why = "it is too long for its recipient; recall it, and send it in parts";
+        return (Code::TooLarge, why);
+    }
     if pair.pinned && pair.peer_is_classical {
         let why = "its recipient had post-quantum encryption and now answers without";
         return (Code::AwaitsUnpin, why);
@@ -30,6 +47,9 @@ pub(super) fn explain(
     if let Some(progress) = search.filter(|_| needs_peer) {
         return progress.explain();
     }
+    if way == Way::NoLink && (needs_peer || wait == Wait::Window) {
+        return (Code::AwaitsRoute, NO_LINK);
+    }
     match wait {
         Wait::PairKey if pair.peer_is_classical => (
             Code::AwaitsHybrid,
@@ -39,14 +59,16 @@ pub(super) fn explain(
             Code::AwaitsKey,
             "it waits for a post-quantum key that its recipient stores, which needs each of you online once",
         ),
-        Wait::PairKey => (
+        // Without the key, not even a holder may have one that requires it.
+        Wait::PairKey if way == Way::Known || message.requires_key => (
             Code::AwaitsKey,
             "it waits for a post-quantum key, which needs its recipient online once",
         ),
+        Wait::Route if way == Way::Known => (Code::AwaitsRoute, "no neighbour can take it"),
+        Wait::PairKey | Wait::Route => (Code::AwaitsRoute, NO_WAY),
         Wait::Outbox => (Code::AwaitsRoom, "it waits in the store for room"),
         Wait::Storage => (Code::AwaitsDisk, "it is not on disk yet"),
         Wait::Window | Wait::Link => (Code::AwaitsTurn, "it waits for its turn"),
-        Wait::Route => (Code::AwaitsRoute, "no neighbour can take it"),
         Wait::Session | Wait::Proof | _ => (Code::AwaitsPeer, "its recipient has not answered"),
     }
 }

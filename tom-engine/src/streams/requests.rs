@@ -35,7 +35,7 @@ fn check_alive(stream: &Stream) -> Result<(), RequestError> {
     }
 }
 
-fn answer_read(stream: &mut Stream) -> Answer {
+pub(super) fn answer_read(stream: &mut Stream) -> Answer {
     if stream.read_failure().is_some() {
         return check_alive(stream).err().map(Err);
     }

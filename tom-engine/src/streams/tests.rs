@@ -5,6 +5,7 @@ use tom_core::wire::port::PortHeader;
 
 use super::stream::Opener;
 use super::{Failure, Kind, Limits, Open, Reason, Stream, StreamId, Streams};
+use crate::api::Code;
 use crate::context::Context;
 use crate::context::bench::Bench;
 use crate::testing::{key, rng};
@@ -76,6 +77,12 @@ impl End {
         let id = self.streams.insert(now, stream);
         self.round();
         id
+    }
+
+    /// The code with which a read fails.
+    fn failure_code(&mut self, id: StreamId) -> Option<Code> {
+        let answer = super::requests::answer_read(self.streams.get(id)?)?;
+        answer.err().map(|error| error.code())
     }
 
     fn write(&mut self, id: StreamId, len: usize) {
@@ -232,4 +239,21 @@ fn idle_streams_hold_no_credit_and_memory_stays_bounded_if_they_all_wake() {
         [Failure::seen(Reason::Unread); 2]
     );
     assert_eq!(end.streams.get(other).unwrap().failure, None);
+    let codes = ids.iter().filter_map(|id| end.failure_code(*id));
+    assert_eq!(codes.collect::<Vec<_>>(), [Code::Unread; 2]);
+}
+
+#[test]
+fn a_peer_that_sends_beyond_its_credit_ends_the_stream_with_a_violation() {
+    let mut end = End::new(1);
+    let id = end.add_stream(2, 0);
+    let frame = Frame::Segment {
+        stream: 0,
+        end: false,
+        offset: end.streams.get(id).unwrap().incoming.limit,
+        bytes: b"x",
+    };
+    let header = PortHeader::new(crate::Port::STREAMS.0, PortHeader::SESSION);
+    end.streams.on_frame(&mut end.bench, key(2), header, frame);
+    assert_eq!(end.failure_code(id), Some(Code::Violation));
 }

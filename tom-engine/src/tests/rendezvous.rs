@@ -159,10 +159,12 @@ impl Homes {
 
     fn wait_of(&mut self, number: u8) -> Code {
         let messenger = &mut self.net.host(number).engine.messenger;
-        let outbox =
-            messenger
-                .outbox
-                .list(&mut messenger.base, &messenger.spool, &messenger.rendezvous);
+        let outbox = messenger.outbox.list(
+            &mut messenger.base,
+            &messenger.spool,
+            &messenger.network.links,
+            &messenger.rendezvous,
+        );
         outbox[0].code
     }
 

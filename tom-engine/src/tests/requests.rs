@@ -267,3 +267,31 @@ fn only_a_request_that_has_to_reach_an_invites_maker_dials_it() {
     );
     net.run_until(60, |net| net.hosts[&2].received == [[1], [2]]);
 }
+
+#[test]
+fn an_anchor_with_the_last_version_cannot_be_set() {
+    let (mut net, mut config) = (network(), Config::default());
+    config.join.seeds = vec![peer(1)];
+    let set = json!({ "do": "set_anchor", "hex": "07".repeat(32) });
+    net.start(7, open().durable(true), config.clone());
+    net.run(60);
+    assert_eq!(ask(&mut net, 7, &set)["code"], Value::Null);
+
+    // Its record ends with the version and the state.
+    let mut records = net.host(7).disk.values_mut().map(|(.., bytes)| bytes);
+    let record = records.find(|bytes| bytes.len() == 37 && bytes.ends_with(&[7; 32]));
+    record.unwrap()[1..5].fill(0xff);
+    net.start(7, open().durable(true), config);
+    net.run(600);
+    assert_eq!(ask(&mut net, 7, &set)["code"], "last_anchor");
+}
+
+#[test]
+fn a_node_without_a_clock_accepts_no_message() {
+    let (settings, capacities) = (Settings::default(), Capacities::desktop());
+    let mut net = Net::new();
+    net.start(1, settings, Config::default());
+    net.host(1).engine = unclocked_engine(1, settings, capacities, Config::default(), net.now);
+    let submit = json!({ "do": "submit", "to": key(2).to_string(), "hex": "00" });
+    assert_eq!(ask(&mut net, 1, &submit)["code"], "no_clock");
+}

@@ -69,10 +69,10 @@ fn a_full_store_names_whose_it_is_and_leaves_room_for_others() {
     net.run(2);
     let refused = net
         .call(1, Submit::new(key(2).into(), Hex(vec![0; 10_000])))
-        .unwrap_err()
-        .to_string();
+        .unwrap_err();
+    assert_eq!(refused.code(), crate::api::Code::OutboxFull);
     assert!(
-        refused.contains(&format!(
+        refused.to_string().contains(&format!(
             "100 messages with 1000000 bytes wait in the store for {}",
             key(2)
         )),

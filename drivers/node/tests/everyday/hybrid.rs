@@ -65,8 +65,12 @@ async fn a_restored_backup_has_the_pins_of_its_contacts_but_no_key() {
 
 #[test]
 fn a_message_that_requires_a_key_says_why_it_waits() {
-    let ann = Dir::new("ann");
-    let _node = Node::start(&ann, &LOCAL);
+    let [ann, ben] = ["ann", "ben"].map(Dir::new);
+    let _nodes = [&ann, &ben].map(|dir| Node::start(dir, &LOCAL));
+    ok(
+        &ann,
+        &["send", "--wait", "60", &ok(&ben, &["invite"]), "hi"],
+    );
     let (code, _, err) = ann.run(&["send", "--require-hybrid", "--wait", "1", SOMEBODY, "hi"]);
     assert_eq!(code, 3, "{err}");
     assert!(err.contains("waits for a post-quantum key"), "{err}");

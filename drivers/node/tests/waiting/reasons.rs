@@ -286,6 +286,11 @@ fn a_command_that_waits_for_the_disk_goes_on_once_there_is_room() {
     wait_for("a store that fails", || status(&disk.0)["store"] == "fails");
     let block = Watched::start(&disk.0, &["block", SOMEBODY]);
     block.wait_for_note("cannot write to its disk");
+    let (code, _, err) = disk.0.run(&["--json", "send", SOMEBODY, "hi"]);
+    assert!(
+        code == 1 && err.contains(r#""code":"not_accepted""#),
+        "{err}"
+    );
     disk.make_room();
     wait_for("the block", || {
         block.printed("stdout").contains("is blocked")

@@ -2,19 +2,20 @@
 
 use alloc::vec::Vec;
 
+use crate::api::Policy;
 use crate::bounded::Idx;
 use crate::delivery::{Found, Messages, Purpose};
 use crate::dispatch::World;
 use crate::open::custody::Custody;
 use crate::report::UnsettledMessage;
-use crate::session::{Contacts, Sealing};
+use crate::session::{Sealing, Sessions};
 use crate::time::{Instant, UnixTime};
 use crate::wire::MessageId;
 
-/// The outbox, read together with the contacts and custody.
+/// The outbox, read together with the sessions and custody.
 pub(crate) struct Unsettled<'b, 'a> {
     now: Instant,
-    contacts: &'b Contacts<'a>,
+    session: &'b Sessions<'a>,
     delivery: &'b Messages<'a>,
     custody: Option<Custody<'b>>,
 }
@@ -23,7 +24,7 @@ impl<'a, K, C> World<'a, K, C> {
     pub(crate) fn unsettled(&mut self) -> Unsettled<'_, 'a> {
         Unsettled {
             now: self.cx.now,
-            contacts: &self.session.contacts,
+            session: &self.session,
             delivery: &self.delivery,
             custody: self.open.custody(),
         }
@@ -57,14 +58,16 @@ impl Unsettled<'_, '_> {
         let copies = custody
             .map(|custody| custody.copies(message.id))
             .unwrap_or_default();
+        let len = message.envelope.len();
+        let policy = message.cover.get().and_then(|cover| cover.policy);
         Some(UnsettledMessage {
             id: message.id,
-            to: self.contacts.get(message.contact)?.key,
+            to: self.session.contacts.get(message.contact)?.key,
             state: message.state,
             wait: message.wait(),
             age: self.now.since(message.accepted),
             end: UnixTime::from_secs(message.expiry.into()),
-            len: message.envelope.len(),
+            len,
             holders: copies.holders,
             carriers: copies.carriers,
             awaits_key: message.cover.is(Sealing::AwaitsKey)
@@ -73,6 +76,9 @@ impl Unsettled<'_, '_> {
                     .cover
                     .get()
                     .is_some_and(|cover| cover.mail_awaits_key),
+            requires_key: policy == Some(Policy::Require),
+            is_too_long: !message.is_sealed()
+                && self.session.is_too_long(message.contact, len as usize),
         })
     }
 }

@@ -134,7 +134,7 @@ fn calls_and_searches_under_way_have_a_limit() {
     let mut net = served();
     let to_absent = || call(b"").to(vec![address(9)]);
     (0..2_048).for_each(|_| _ = net.begin(1, to_absent()));
-    net.refuses(1, to_absent(), "busy");
+    net.fails(1, to_absent(), Code::Busy, "busy");
     assert_eq!(net.echo(1, call(b"x")).outcome, Outcome::Replied);
     (0..256).for_each(|_| _ = net.begin(4, request::Find::new("echo".into())));
     net.refuses(4, request::Find::new("echo".into()), "busy");

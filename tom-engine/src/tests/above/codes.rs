@@ -2,7 +2,7 @@
 
 use super::files::{BIG, offered};
 use super::*;
-use crate::api::{Code, TransferState};
+use crate::api::TransferState;
 
 fn code_of(net: &mut Net, request: impl Into<Request>) -> Code {
     let id = net.begin(1, request);

@@ -348,6 +348,7 @@ fn a_failed_write_fails_a_decision_and_holds_up_a_message() {
     node.ask(request::Block::new(address(2)));
     let replies = node.answer(|_| false);
     assert!(matches!(replies[..], [Err(RequestError::NotStored)]));
+    assert_eq!(replies[0].as_ref().unwrap_err().code(), Code::NotStored);
     node.ask(request::Submit::new(address(3), Hex(vec![1])));
     assert!(node.answer(StoreKey::is_above).is_empty());
     let mut replies = Vec::new();

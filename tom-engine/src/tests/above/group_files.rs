@@ -26,7 +26,7 @@ fn a_posted_file_comes_from_another_member_while_its_author_is_away() {
     net.ok(12, fetch("/two"));
     assert!(net.files.all["/two/plan"] == Some(noise(300_000)));
     net.stop(11);
-    net.refuses(12, fetch("/three"), "online");
+    net.fails(12, fetch("/three"), Code::NoSource, "online");
 }
 
 #[test]

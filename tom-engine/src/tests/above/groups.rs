@@ -332,7 +332,7 @@ fn an_author_has_a_share_of_the_room_and_a_member_without_room_proves_nothing() 
                 12,
                 request::Post::new(party.id.clone(), Hex(long.clone().into())),
             )
-            .is_err()
+            .is_err_and(|error| error.code() == Code::PostsFull)
     };
     assert!((110..130).contains(&(0..200).position(|_| refused(&mut party)).unwrap()));
     let posts: Vec<_> = (0..100).map(|_| party.post(10, &long)).collect();

@@ -27,10 +27,11 @@ mod sent_again;
 mod shares;
 mod streams;
 mod topics;
+mod waits;
 mod window;
 
 use super::*;
-use crate::api::{Address, Hex, Outcome, reply, request};
+use crate::api::{Address, Code, Hex, Outcome, reply, request};
 pub(super) use disk::Files;
 
 const RELAY: u8 = 2;
@@ -110,6 +111,19 @@ impl Net {
     fn refuses(&mut self, number: u8, request: impl Into<Request>, why: &str) {
         let error = self.call(number, request).unwrap_err().to_string();
         assert!(error.contains(why), "{error}");
+    }
+
+    #[track_caller]
+    fn fails(&mut self, number: u8, request: impl Into<Request>, code: Code, why: &str) {
+        let error = self.call(number, request).unwrap_err();
+        assert_eq!(error.code(), code, "{error}");
+        assert!(error.to_string().contains(why), "{error}");
+    }
+
+    /// The code and the reason of each message in the outbox.
+    fn waits(&mut self, number: u8) -> Vec<(Code, String)> {
+        let outbox = reply_of!(Outbox, self.call(number, request::Outbox::new()));
+        outbox.into_iter().map(|it| (it.code, it.reason)).collect()
     }
 
     /// Node 3 serves `echo`.

@@ -1,7 +1,6 @@
 //! Spec: ports, "The address book".
 
 use super::*;
-use crate::api::Code;
 use crate::people::AddressBook;
 
 fn name(name: &str, number: u8) -> request::SetName {
@@ -21,8 +20,10 @@ fn person(net: &mut Net, number: u8) -> reply::Person {
 #[test]
 fn a_name_moves_and_a_verification_stays_also_across_a_restart() {
     let mut net = star([1]);
-    net.ok(1, name("Aunt Mary", 3));
-    net.ok(1, name("M", 3));
+    let first = reply_of!(Person, net.call(1, name("M", 3)));
+    let second = reply_of!(Person, net.call(1, name("Aunt Mary", 3)));
+    assert!(first.names == ["M"] && second.names == ["Aunt Mary", "M"]);
+    assert_eq!(person(&mut net, 3).names, second.names);
     net.ok(1, request::SetVerified::new(address(3), true));
     net.ok(1, name("Aunt Mary", 4));
     net.ok(1, request::RemoveName::new("M".into()));

@@ -218,9 +218,10 @@ fn a_group_takes_as_many_as_its_devices_can_serve() {
     party.invite(10, 11);
     party.forge(11, 10, &Frame::Accept { stay: 1, class: 0 });
     (20..34).for_each(|member| party.invite(10, member));
-    party.net.refuses(
+    party.net.fails(
         10,
         request::InviteMember::new(party.id.clone(), address(34)),
+        Code::GroupFull,
         "room for 16",
     );
     party.net.refuses(

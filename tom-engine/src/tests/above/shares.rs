@@ -135,7 +135,12 @@ fn greedy_callers_leave_streams_for_the_next_and_strangers_leave_some_for_the_kn
     assert_eq!(strangers, [64, 32, 1, 1]);
     let known = [1, 4, 5].map(|from| net.connect_many(from, 100));
     assert_eq!(known, [46, 2, 2]);
-    net.refuses(5, connect(), "no room for more from this one");
+    net.fails(
+        5,
+        connect(),
+        Code::PeerBusy,
+        "no room for more from this one",
+    );
 
     net.ok(4, request::Serve::new("echo".into()).public(true));
     net.ok(3, connect().to(vec![address(4)]));
@@ -149,7 +154,12 @@ fn a_stream_beyond_the_nodes_own_share_waits_until_one_is_closed() {
     net.serve(&[1], false);
     let first = reply_of!(Connected, net.call(1, connect())).stream;
     assert_eq!(net.connect_many(1, 200), 127);
-    net.refuses(1, connect(), "this node has too many streams");
+    net.fails(
+        1,
+        connect(),
+        Code::TooManyStreams,
+        "this node has too many streams",
+    );
 
     let waiting = net.begin(1, connect());
     net.run(5);

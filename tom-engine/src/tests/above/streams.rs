@@ -96,7 +96,10 @@ fn a_reset_hands_over_what_came_before_and_is_never_taken_for_the_end() {
 
 #[test]
 fn an_idle_stream_lasts_and_ends_soon_after_its_peer_restarts_or_stays_away() {
-    for (restarts, why, within) in [(true, "restarted", 60), (false, "does not answer", 122)] {
+    for (restarts, code, why, within) in [
+        (true, Code::StreamLost, "restarted", 60),
+        (false, Code::PeerSilent, "does not answer", 122),
+    ] {
         let (mut net, (near, _)) = connected();
         let reading = net.begin(1, request::StreamRead::new(near));
         net.run(1_000);
@@ -107,8 +110,9 @@ fn an_idle_stream_lasts_and_ends_soon_after_its_peer_restarts_or_stays_away() {
             net.stop(3)
         }
         net.run_until(within, |net| net.has_reply(1, reading));
-        let error = net.finish(1, reading).unwrap_err().to_string();
-        assert!(error.contains(why), "{error}");
+        let error = net.finish(1, reading).unwrap_err();
+        assert_eq!(error.code(), code);
+        assert!(error.to_string().contains(why), "{error}");
     }
 }
 
