@@ -21,6 +21,7 @@ COMMANDS = {
     "groups": "group list",
     "invite": "invite",
     "invite_member": "group invite {group} {address}",
+    "join": "name Friend {invite}",
     "leave_group": "group leave {group}",
     "outbox": "outbox",
     "post": "group post {group} text --wait 0",

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from functools import partial
 from urllib.parse import quote
 
+from ..adapters.command import Command
 from ..adapters.door import HOST
 from ..adapters.local_api import LocalApi
 from ..scene import ABSENT, Scene, deliver
@@ -22,6 +23,9 @@ def place_of(peer: LocalApi) -> str:
 FORMS: dict[str, Form] = {
     "plain": lambda peer: peer.invite,
     "pasted with brackets and line breaks": lambda peer: f" <{peer.invite[:40]}\r\n> {peer.invite[40:]}>\n",
+    "in a sentence, above a signature": lambda peer: f"Here is my invite: {peer.invite}.\nAnn",
+    "in a Markdown link": lambda peer: f"[{peer.invite[:20]}...]({peer.invite})",
+    "in HTML": lambda peer: f'<a href="tom://{peer.address}@{DEAD_PLACE}?name=Ann&amp;at={place_of(peer)}">Ann</a>',
     "in a page's link": lambda peer: f"{PAGE}#{peer.invite}",
     "in an escaped link": lambda peer: f"{PAGE}#{quote(peer.invite, safe='')}",
     "with the commas of release 0.1": lambda peer: f"tom://{peer.address}@{DEAD_PLACE},{place_of(peer)}?name=Ann",
@@ -62,7 +66,7 @@ def via(scene: Scene) -> None:
     deliver(scene.door, peer, f"tom://{peer.address}@{DEAD_PLACE}?via={relay.address}@{place_of(relay)}")
 
 
-@situation("invite to join by", command="the command joins only at its start, or by writing to an invite")
+@situation("invite to join by")
 def join(scene: Scene) -> None:
     peer = scene.stranger()
     scene.door.ask("join", invite=f"{PAGE}#{peer.invite}")
@@ -82,7 +86,9 @@ def other_recipients(scene: Scene) -> None:
 @situation("invite for a name, a grant or a block dials nobody")
 def dials_nobody(scene: Scene) -> None:
     door, peer = scene.door, scene.stranger()
-    door.ask("set_name", address=peer.invite, name="Ben")
+    # `tom name` is the command's way to join.
+    if not isinstance(door, Command):
+        door.ask("set_name", address=peer.invite, name="Ben")
     door.ask("grant", holder=peer.invite, service="web")
     door.ask("block", address=peer.invite)
     # A dial would have had as long as this later one.

@@ -9,6 +9,7 @@ mod listing;
 #[cfg(unix)]
 mod lock;
 mod meet;
+mod newcomer;
 mod privacy;
 mod provision;
 mod public;

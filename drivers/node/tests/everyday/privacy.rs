@@ -8,14 +8,16 @@ use std::process::Stdio;
 use super::*;
 use crate::common::{SOMEBODY, fixed_address, run, skip};
 
-/// Each way to run a command that can be a node. `PAGE` stands for a folder with a page.
-const COMMANDS: [&[&str]; 12] = [
+/// Each way to run a command that can be a node. `PAGE` stands for a folder with a page, and `PEER` for
+/// somebody who never answers.
+const COMMANDS: [&[&str]; 13] = [
     &["bot", "--anybody"],
     &["chat", SOMEBODY],
     &["get"],
     &["get", SOMEBODY],
     &["listen"],
     &["mcp"],
+    &["name", "Ann", "PEER"],
     &["node"],
     &["send", SOMEBODY, "hi"],
     &["stress", SOMEBODY],
@@ -57,9 +59,12 @@ fn proxy() -> (TcpListener, String, String) {
 fn saves(dir: &Dir, command: &[&str], flags: &[&str], line: &str) -> bool {
     let page = Dir::new("page");
     tom_host::replace(&page.path().join("index.html"), "").unwrap();
+    let silent = UdpSocket::bind("127.0.0.1:0").unwrap();
+    let peer = format!("{SOMEBODY}@{}", silent.local_addr().unwrap());
+    let filled = |word: &&str| word.replace("PAGE", page.text()).replace("PEER", &peer);
     let mut process = tom()
         .args(["--data", dir.text()])
-        .args(command.iter().map(|word| word.replace("PAGE", page.text())))
+        .args(command.iter().map(filled))
         .args(flags)
         .stdin(Stdio::piped())
         .stdout(Stdio::null())

@@ -1,6 +1,8 @@
-//! The headings of `tom --help`.
+//! The headings of `tom --help`, and what `-h` of a command leaves out.
 
-use clap::Command;
+use clap::{Arg, Command};
+
+use crate::shared::Join;
 
 /// The commands under each heading, in the order shown. Those that a build lacks or hides are skipped.
 const GROUPS: &[(&str, &[&str])] = &[
@@ -51,6 +53,42 @@ const TEMPLATE: &str = "\
 
 {before-help}Options:
 {options}";
+
+/// The commands whose job is to run a node, so that a node's options are their own.
+const RUN_A_NODE: [&str; 2] = ["node", "service"];
+
+/// Leaves the global options, and those of a node that a command may start, to its `--help`.
+pub(crate) fn with_short_lists(root: Command) -> Command {
+    let hidden = |arg: Arg| arg.hide_short_help(true);
+    // clap gives a command no global option that it has already.
+    let globals = root.get_arguments().filter(|arg| arg.is_global_set());
+    let globals: Vec<Arg> = globals.cloned().map(hidden).collect();
+    let of_node = Join::arguments();
+    root.mut_subcommands(|command| {
+        let command = if RUN_A_NODE.contains(&command.get_name()) {
+            command
+        } else {
+            hide_in_short_help(command, &of_node)
+        };
+        command.args(&globals)
+    })
+}
+
+fn hide_in_short_help(command: Command, options: &[Arg]) -> Command {
+    // A command's own `--name` or `--listen` has no heading.
+    let is_listed = |arg: &Arg| {
+        let same = |option: &Arg| {
+            option.get_id() == arg.get_id() && option.get_help_heading() == arg.get_help_heading()
+        };
+        options.iter().any(same)
+    };
+    command
+        .mut_args(|arg| {
+            let is_hidden = is_listed(&arg);
+            arg.hide_short_help(is_hidden)
+        })
+        .mut_subcommands(|inner| hide_in_short_help(inner, options))
+}
 
 /// Makes the help of `root` list its commands in groups.
 pub(crate) fn grouped(root: Command) -> Command {
@@ -170,10 +208,44 @@ mod tests {
         }
     }
 
+    fn printed(words: &[&str]) -> String {
+        let root = with_short_lists(Cli::command());
+        let asked = root.try_get_matches_from([&["tom"], words].concat());
+        asked.expect_err("help ends the parsing").to_string()
+    }
+
+    #[test]
+    fn the_short_help_of_a_command_has_only_its_own_options() {
+        let root = built();
+        let commands = root.get_subcommands().filter(|it| it.get_name() != "help");
+        for command in commands {
+            let inner = command.get_subcommands().map(Command::get_name);
+            let inner = inner.filter(|name| *name != "help").map(Some);
+            for inner in inner.chain([None]) {
+                let name = command.get_name();
+                let words: Vec<&str> = [Some(name), inner, Some("-h")]
+                    .into_iter()
+                    .flatten()
+                    .collect();
+                let help = printed(&words);
+                assert!(
+                    !help.contains(GLOBAL) && help.contains("'--help'"),
+                    "{help}"
+                );
+                assert!(
+                    RUN_A_NODE.contains(&name) || !help.contains("--seed <"),
+                    "{help}"
+                );
+            }
+        }
+        assert!(printed(&["send", "-h"]).contains("--wait"));
+        assert!(printed(&["node", "-h"]).contains(JOINING));
+        assert!(printed(&["-h"]).contains("--data"));
+    }
+
     #[test]
     fn a_commands_own_options_come_first_and_the_global_ones_last() {
-        let asked = Cli::command().try_get_matches_from(["tom", "send", "-h"]);
-        let help = asked.unwrap_err().to_string();
+        let help = printed(&["send", "--help"]);
         let places = ["--wait", JOINING, GLOBAL, "--json"].map(|text| help.find(text).unwrap());
         assert!(places.is_sorted(), "{help}");
     }

@@ -87,7 +87,7 @@ enum What {
     Bot(bot::BotArgs),
     /// Print an invite to the running node, and its QR code
     Invite(invite::InviteArgs),
-    /// Give somebody a name that you can use instead of their address
+    /// Name somebody, and join them if you give their invite
     Name(names::NameArgs),
     /// List the names you have given
     Names,
@@ -191,7 +191,9 @@ fn parse() -> Result<clap::ArgMatches, clap::Error> {
         )
     };
     match Cli::command().try_get_matches() {
-        Err(error) if asks_for_help(&error) => help::grouped(Cli::command()).try_get_matches(),
+        Err(error) if asks_for_help(&error) => {
+            help::with_short_lists(help::grouped(Cli::command())).try_get_matches()
+        }
         parsed => parsed,
     }
 }

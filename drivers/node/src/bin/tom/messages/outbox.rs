@@ -8,9 +8,9 @@ use tom::api::{Id, request};
 use tom::{MessageState, Waiting};
 
 use crate::shared::control::{Answer, Connection};
-use crate::shared::output::say;
+use crate::shared::output::{say, warnings};
 use crate::shared::people::who;
-use crate::shared::{Common, DONE, WrongInput, encryption};
+use crate::shared::{Common, DONE, WrongInput};
 
 /// Holders get three seconds for their answers.
 const LOOKS: u32 = 60;
@@ -32,7 +32,7 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     let messages = messages.into_items();
     let people = who::Directory::ask(&dir, node.as_mut()).await?;
     for message in &messages {
-        let obstacle = encryption::obstacle(message);
+        let obstacle = warnings::obstacle(message);
         let why = obstacle.map(|why| format!("; {why}")).unwrap_or_default();
         common.report(message, describe(message, &people) + &why);
     }

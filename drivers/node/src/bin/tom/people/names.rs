@@ -3,43 +3,53 @@
 use anyhow::ensure;
 use clap::Args;
 use serde_json::json;
+use tom::Invite;
 use tom::api::request;
+use tom::local_api::Failure;
 use tom::names::Names;
 
 use crate::shared::control::Connection;
+use crate::shared::host::Host;
 use crate::shared::output::say;
-use crate::shared::people::who;
-use crate::shared::{Common, DONE, WrongInput};
+use crate::shared::people::who::{self, Who};
+use crate::shared::{Common, DONE, Join, WrongInput};
 
 #[derive(Debug, Args)]
 pub(crate) struct NameArgs {
     /// What you call them: letters, digits, `-`, `_` and `.`
-    name: String,
-    /// The person: their address, an invite, what `tom peers` shows, or another name of yours. Without it, whoever
-    /// calls themselves NAME, which needs its mark unless they have joined by your invite
+    #[arg(value_name = "NAME")]
+    petname: String,
+    /// The person: an invite, which this node then joins by; their address; what `tom peers` shows; or another name of
+    /// yours. Without it, whoever calls themselves NAME, which needs its mark unless they have joined by your invite
     #[arg(conflicts_with = "remove")]
     address: Option<String>,
     /// Forget this name
     #[arg(long)]
     remove: bool,
+    #[command(flatten)]
+    join: Join,
 }
 
 pub(crate) async fn name(common: &Common, args: &NameArgs) -> anyhow::Result<u8> {
     let dir = common.dir()?;
     let mut names = who::names(&dir)?;
     if args.remove {
-        let Some(address) = names.remove(&args.name)? else {
-            return Err(WrongInput(format!("`{}` is nobody's name here", args.name)).into());
+        let Some(address) = names.remove(&args.petname)? else {
+            return Err(WrongInput(format!("`{}` is nobody's name here", args.petname)).into());
         };
-        tell(common, &args.name, &address, "was");
+        tell(common, &args.petname, &address, "was");
         return Ok(DONE);
     }
-    let person = args.address.as_ref().unwrap_or(&args.name);
-    let (name, address) = if *person == args.name {
+    let person = args.address.as_ref().unwrap_or(&args.petname);
+    let (name, who) = if *person == args.petname {
         as_they_call_themselves(common, &names, person).await?
     } else {
-        (args.name.clone(), who::find(common, person).await?.address)
+        (args.petname.clone(), who::find(common, person).await?)
     };
+    let address = who.address;
+    if who.invite.is_none() {
+        Join::ensure_none_given(common, "only an invite makes `tom name` run a node")?;
+    }
     let before = names.set(&name, address)?;
     if let Some(before) = before.filter(|before| *before != address) {
         say::aside(format_args!("tom: `{name}` meant {before} until now"));
@@ -50,8 +60,29 @@ pub(crate) async fn name(common: &Common, args: &NameArgs) -> anyhow::Result<u8>
         ));
     }
     tell(common, &name, &address, "is");
+    if let Some(invite) = &who.invite
+        && let Err(error) = join(common, &args.join, &who, invite).await
+    {
+        if error.is::<WrongInput>() {
+            return Err(error);
+        }
+        // The name stands, and scripts that only name somebody go on.
+        let why = Failure::of(&error).text;
+        let text = format!("this node has not joined by the invite: {why}");
+        say::note(json!({ "joined": false }), &text);
+    }
     crate::shared::encryption::prepare(common, address).await;
     Ok(DONE)
+}
+
+/// Has the running node join by an invite, or else one that ends with this command. Either keeps the invite.
+async fn join(common: &Common, options: &Join, who: &Who, invite: &Invite) -> anyhow::Result<()> {
+    let host = Host::open(common, options, who).await?;
+    // Unlike a dial, this is on disk when it is answered.
+    let join = request::Join::new(invite.to_string());
+    let stored = async { host.talk().await?.call(join).await }.await;
+    host.end().await;
+    stored.map(drop)
 }
 
 /// The person that `text` means, with their claimed name less its mark. That never takes the name of another.
@@ -59,7 +90,7 @@ async fn as_they_call_themselves(
     common: &Common,
     names: &Names,
     text: &str,
-) -> anyhow::Result<(String, tom::Address)> {
+) -> anyhow::Result<(String, Who)> {
     let who = who::find_among(common, text, who::Bare::ToName).await?;
     let name = who
         .shown
@@ -72,7 +103,7 @@ async fn as_they_call_themselves(
             who.address
         ))
     );
-    Ok((name.into(), who.address))
+    Ok((name.into(), who.clone()))
 }
 
 fn tell(common: &Common, name: &str, address: &tom::Address, is: &str) {

@@ -1,7 +1,6 @@
-//! Hybrid encryption: why it keeps a message waiting.
+//! Hybrid encryption: fetching a key ahead of the first message.
 
-use tom::api::reply::Unsettled;
-use tom::api::{Code, request};
+use tom::api::request;
 
 use crate::shared::Common;
 use crate::shared::control::Connection;
@@ -15,13 +14,4 @@ pub(crate) async fn prepare(common: &Common, peer: tom::Address) {
         node.call(request::Prepare::new(peer.into())).await.ok()
     };
     let _may_be_busy_or_older = tokio::time::timeout(PREPARE_PATIENCE, asked).await;
-}
-
-/// What hybrid encryption has to do with a message's delay, if anything.
-pub(crate) fn obstacle(message: &Unsettled) -> Option<String> {
-    let why = &message.reason;
-    if message.code == Code::AwaitsUnpin {
-        return Some(format!("{why}; if you know why, `tom unpin` lets it go"));
-    }
-    matches!(message.code, Code::AwaitsKey | Code::AwaitsHybrid).then(|| why.clone())
 }

@@ -93,7 +93,9 @@ pub(crate) async fn run(common: &Common, args: InviteArgs) -> anyhow::Result<u8>
     }
     say::aside(match page {
         Some(_) => "open this link, or point a phone's camera at the code",
-        None => "join with `tom node --join LINK`",
+        None => {
+            "join with `tom node --join LINK`, or beside a running node with `tom name NAME LINK`"
+        }
     });
     say::line(&link);
     let code = code(&invite, page)

@@ -15,7 +15,7 @@ use crate::shared::control::patience::{self, accepted};
 use crate::shared::control::{self, Answer, Connection, Request, add_fields};
 use crate::shared::output::{say, warnings};
 use crate::shared::people::{invited, who};
-use crate::shared::{Common, DONE, Join, NOT_PROVEN, WrongInput, encryption, meet, unlock};
+use crate::shared::{Common, DONE, Join, NOT_PROVEN, WrongInput, meet, unlock};
 
 /// More than any message may have, but small enough to reach the node and get its error.
 const TOO_LONG: u64 = 80 << 10;
@@ -100,12 +100,10 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
         .transpose()
         .map_err(|error| WrongInput(error.to_string()))?;
     let to = who.address;
-    if let [word] = &args.text[..]
-        && cfg!(feature = "cli")
-        && std::io::stderr().is_terminal()
-        && std::path::Path::new(word).is_file()
-    {
-        say::aside("tom: this sends the name as text; --file sends the file");
+    if cfg!(feature = "cli") && names_files(&args.text) {
+        say::aside(
+            "tom: this sends only the name, as text; to send the file, put --file before it",
+        );
     }
     let bytes = message(args.text)?;
     let wait = Duration::from_secs(if args.no_wait { 0 } else { args.wait });
@@ -191,6 +189,15 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
         is_classical: is_classical(path.ok().flatten()),
         afterwards,
     };
+    if !args.no_wait && !outcome.delivery.delivered {
+        let outbox = client.request(request::Outbox::new()).await;
+        let is_this = |message: &&reply::Unsettled| message.id == sending.id().into();
+        outbox
+            .iter()
+            .flatten()
+            .filter(is_this)
+            .for_each(say_obstacle);
+    }
     let code = report(common, &outcome, args.no_wait);
     if code == NOT_PROVEN {
         let status = control::read(&local_api::json::status(&client).await?)?;
@@ -243,13 +250,24 @@ async fn follow(
         // As the node has said it, so null if it is of a release without roaming.
         let carriers = json!({ "carriers": message.json["carriers"] });
         add_fields(&mut outcome.delivery.json, carriers);
-        if !common.json
-            && let Some(why) = encryption::obstacle(message)
-        {
-            say::aside(format_args!("tom: {why}"));
-        }
+        say_obstacle(message);
     }
     Ok(outcome)
+}
+
+fn say_obstacle(message: &reply::Unsettled) {
+    if let Some(why) = warnings::obstacle(message) {
+        say::note(json!({ "waiting": true, "waits_for": message.code }), &why);
+    }
+}
+
+/// Whether the text is nothing but paths that exist. A folder counts only with its slash, since many words name one.
+fn names_files(words: &[OsString]) -> bool {
+    let exists = |word: &OsString| {
+        let path = std::path::Path::new(word);
+        path.is_file() || word.as_encoded_bytes().ends_with(b"/") && path.is_dir()
+    };
+    !words.is_empty() && words != ["-"] && words.iter().all(exists)
 }
 
 fn is_classical(path: Option<reply::Path>) -> bool {

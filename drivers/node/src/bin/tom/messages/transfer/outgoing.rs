@@ -18,19 +18,23 @@ async fn under_way(node: &mut Connection) -> Vec<Answer<Transfer>> {
     all
 }
 
+/// Leaves out the transfer of a posted file to this node itself, which goes nowhere.
+pub(crate) async fn to_others(node: &mut Connection) -> anyhow::Result<Vec<Answer<Transfer>>> {
+    let mut transfers = under_way(node).await;
+    if !transfers.is_empty() {
+        let own = node.status().await?.address;
+        transfers.retain(|transfer| transfer.peer.to_string() != own);
+    }
+    Ok(transfers)
+}
+
 /// Lists them, and returns their number. JSON goes to stderr, since programs take each line of stdout for a message.
 pub(crate) async fn list(
     common: &Common,
     node: &mut Connection,
     people: &Directory,
 ) -> anyhow::Result<usize> {
-    let mut transfers = under_way(node).await;
-    if transfers.is_empty() {
-        return Ok(0);
-    }
-    // A posted file has a transfer to this node itself, which goes nowhere.
-    let own = node.status().await?.address;
-    transfers.retain(|transfer| transfer.peer.to_string() != own);
+    let transfers = to_others(node).await?;
     for transfer in &transfers {
         if common.json {
             say::to_stderr(json!({ "transfer": transfer.json }));

@@ -1,9 +1,11 @@
-//! `tom status`: the running node's state in words.
+//! `tom status`: the running node's state in words. A summary for people comes first, and then the lines that scripts read.
 //!
 //! A line is left out if the node has nothing to say in it, as one of an earlier release may not.
 
 mod reachability;
 mod roles;
+#[cfg(feature = "cli")]
+mod summary;
 
 use tom::api::reply::Rendezvous;
 use tom::api::request;
@@ -27,16 +29,21 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     }
     let names = Directory::ask(&dir, Some(&mut node)).await?;
     let bus = crate::shared::carrier::bus(&json)?;
-    for line in lines(&control::read(&json)?, bus.as_ref(), &names) {
-        say::line(line);
-    }
+    let status: Status = control::read(&json)?;
     #[cfg(feature = "cli")]
-    {
-        let mut announcer = crate::shared::waiting::Announcer::new(tokio::time::Instant::now());
-        for line in crate::shared::waiting::news(common, &mut node, &mut announcer).await? {
-            say::line(format_args!("for you    {line}"));
-        }
-    }
+    let all = {
+        let summary = summary::Summary::ask(common, &mut node, &status).await?;
+        let details = lines(&status, bus.as_ref(), &names, summary.reach.is_local());
+        let for_you = summary
+            .offers
+            .iter()
+            .map(|line| format!("for you    {line}"));
+        let first = summary.lines(&status, bus.as_ref());
+        [first, vec![String::new()], details, for_you.collect()].concat()
+    };
+    #[cfg(not(feature = "cli"))]
+    let all = lines(&status, bus.as_ref(), &names, false);
+    all.iter().for_each(say::line);
     Ok(DONE)
 }
 
@@ -54,7 +61,8 @@ fn meeting(rendezvous: &Rendezvous, names: &Directory) -> Vec<String> {
     lines
 }
 
-fn lines(status: &Status, bus: Option<&Bus>, names: &Directory) -> Vec<String> {
+/// `is_local`: the node's invite works from no other network.
+fn lines(status: &Status, bus: Option<&Bus>, names: &Directory, is_local: bool) -> Vec<String> {
     let counters = &status.counters;
     let network = &status.network;
     let listening = match &status.driver.proxy {
@@ -84,7 +92,9 @@ fn lines(status: &Status, bus: Option<&Bus>, names: &Directory) -> Vec<String> {
         });
     }
     if network.neighbours > 0 {
-        let serves = if network.serves {
+        let serves = if network.serves && is_local {
+            "strangers can dial this node, but only from its own network"
+        } else if network.serves {
             "strangers can dial this node"
         } else {
             "nobody dials this node; relays hand on to it"
@@ -117,7 +127,10 @@ fn lines(status: &Status, bus: Option<&Bus>, names: &Directory) -> Vec<String> {
         ));
     }
     if status.driver.proxy.is_none() {
-        lines.extend(reachability::lines(status.driver.reachability.as_ref()));
+        lines.extend(reachability::lines(
+            status.driver.reachability.as_ref(),
+            &status.links,
+        ));
     }
     if let Some(rendezvous) = &status.rendezvous {
         lines.extend(meeting(rendezvous, names));

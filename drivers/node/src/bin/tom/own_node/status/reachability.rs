@@ -1,9 +1,13 @@
 //! The lines of `tom status` about NAT, port mapping and IPv6.
 
-use tom::local_api::status::{Mapping, Reachability, Source};
+use std::net::{IpAddr, SocketAddr};
+
+use tom::local_api::status::{Link, Mapping, Reachability, Source};
+
+const ONLY_LOCAL: &str = "none that leads to the internet, but it links with nodes in this network";
 
 /// No lines for a node of the first release, or for one that listens on loopback.
-pub(super) fn lines(report: Option<&Reachability>) -> Vec<String> {
+pub(super) fn lines(report: Option<&Reachability>, links: &[Link]) -> Vec<String> {
     let Some(report) = report else {
         return Vec::new();
     };
@@ -11,11 +15,19 @@ pub(super) fn lines(report: Option<&Reachability>) -> Vec<String> {
     if sources.any(|source| source.kind == "loopback") {
         return Vec::new();
     }
+    let remotes = links
+        .iter()
+        .filter_map(|link| link.remote.parse::<SocketAddr>().ok());
+    let remotes = remotes.map(|at| at.ip().to_canonical());
+    let remotes: Vec<IpAddr> = remotes.filter(|ip| !ip.is_unspecified()).collect();
     let parts = [
         ("NAT", nat(report)),
         ("mapping", mapping(&report.mapping)),
-        ("IPv4", ipv4(report)),
-        ("IPv6", ipv6(report.ipv6.as_ref())),
+        ("IPv4", ipv4(report, remotes.iter().any(IpAddr::is_ipv4))),
+        (
+            "IPv6",
+            ipv6(report.ipv6.as_ref(), remotes.iter().any(IpAddr::is_ipv6)),
+        ),
     ];
     parts
         .map(|(subject, what)| format!("{subject:11}{what}"))
@@ -67,10 +79,11 @@ fn mapping(mapping: &Mapping) -> String {
     }
 }
 
-fn ipv4(report: &Reachability) -> String {
+fn ipv4(report: &Reachability, has_link: bool) -> String {
     let Some(source) = &report.ipv4 else {
         return match &report.nat64 {
             Some(prefix) => format!("none: IPv4 peers are dialled through NAT64 ({prefix})"),
+            None if has_link => ONLY_LOCAL.into(),
             None => "none: peers that have only IPv4 need a relay".into(),
         };
     };
@@ -82,8 +95,11 @@ fn ipv4(report: &Reachability) -> String {
     format!("{}, {what}", source.address)
 }
 
-fn ipv6(source: Option<&Source>) -> String {
+fn ipv6(source: Option<&Source>, has_link: bool) -> String {
     let Some(source) = source else {
+        if has_link {
+            return ONLY_LOCAL.into();
+        }
         return "none: peers that have only IPv6 may need a relay".into();
     };
     let what = match source.kind.as_str() {
@@ -103,7 +119,15 @@ mod tests {
 
     #[test]
     fn a_node_of_the_first_release_gets_no_lines() {
-        assert_eq!(lines(None), [""; 0]);
+        assert_eq!(lines(None, &[]), [""; 0]);
+    }
+
+    #[test]
+    fn a_link_over_ipv4_does_not_stand_below_a_denial_of_ipv4() {
+        let link = crate::shared::control::read(&json!({ "remote": "192.168.1.7:4433" }));
+        let report = crate::shared::control::read(&json!({})).unwrap();
+        let lines = lines(Some(&report), &[link.unwrap()]);
+        assert!(lines[2].ends_with(ONLY_LOCAL) && lines[3].ends_with("may need a relay"));
     }
 
     #[test]

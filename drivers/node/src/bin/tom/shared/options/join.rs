@@ -3,11 +3,12 @@
 use std::net::{Ipv4Addr, SocketAddr};
 
 use clap::Args;
+use clap::parser::ValueSource;
 
 use super::addresses::{Advertised, local};
 use super::{headings, proxy, restrictions, tcp};
 use crate::shared::people::who;
-use crate::shared::{WrongInput, not_built, store};
+use crate::shared::{Common, WrongInput, not_built, store};
 
 /// Reads the value of `--join`, and names the options for what is no invite.
 fn invite(text: &str) -> Result<tom::Invite, String> {
@@ -19,6 +20,10 @@ fn invite(text: &str) -> Result<tom::Invite, String> {
         }
     })
 }
+
+/// What to do in place of `--join` beside a running node.
+pub(crate) const JOIN_BY_NAME: &str =
+    "The running node joins by an invite with `tom name NAME INVITE`";
 
 /// How to join the network.
 #[derive(Clone, Debug, Default, Args)]
@@ -131,12 +136,39 @@ impl Join {
         if nothing {
             return Ok(());
         }
-        Err(WrongInput(format!(
+        let mut text = format!(
             "a node runs with the files in {} and does this; leave out --peer, --seed, --join, \
              --lan, --public, --closed, --contacts-only, --ipv6-only, --no-port-mapping, --no-relay, --strict, \
              --hybrid-only, --no-slow-strangers, --name, --listen and --advertise, or give --data another directory",
             dir.display()
-        )))
+        );
+        if !self.invites.is_empty() {
+            text = format!("{text}. {JOIN_BY_NAME}");
+        }
+        Err(WrongInput(text))
+    }
+
+    /// These options as the parser has them.
+    pub(crate) fn arguments() -> Vec<clap::Arg> {
+        let command = Self::augment_args(clap::Command::new("tom"));
+        command.get_arguments().cloned().collect()
+    }
+
+    /// Refuses these options on the command line, where they would have no effect.
+    pub(crate) fn ensure_none_given(common: &Common, why: &str) -> Result<(), WrongInput> {
+        let Some((_, given)) = common.given.subcommand() else {
+            return Ok(());
+        };
+        let is_typed = |arg: &clap::Arg| {
+            given.value_source(arg.get_id().as_str()) == Some(ValueSource::CommandLine)
+        };
+        match Self::arguments().into_iter().find(is_typed) {
+            Some(arg) => Err(WrongInput(format!(
+                "{why}; leave out --{}",
+                arg.get_long().unwrap_or_default()
+            ))),
+            None => Ok(()),
+        }
     }
 
     /// A running node would ignore these, and enter another DHT than its user means.

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use tom::api::reply::{self, Queue};
-use tom::api::request;
+use tom::api::{Code, request};
 use tom::local_api::status::Status;
 
 use super::say;
@@ -38,6 +38,17 @@ pub(crate) fn warn(status: &Status) {
         let text = format!("this node's {subject}: {}", what.trim_start());
         say::note(json!({ "problem": subject }), &text);
     }
+}
+
+/// Why a message waits, if its state does not say that already.
+pub(crate) fn obstacle(message: &reply::Unsettled) -> Option<String> {
+    let why = &message.reason;
+    if message.code == Code::AwaitsUnpin {
+        return Some(format!("{why}; if you know why, `tom unpin` lets it go"));
+    }
+    let is_plain = matches!(message.code, Code::AwaitsPeer | Code::NodeStopped);
+    // A node of release 0.4 or earlier gives no reason.
+    (!is_plain && !why.is_empty()).then(|| why.clone())
 }
 
 /// Problems that the user has to fix.

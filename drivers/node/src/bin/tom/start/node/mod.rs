@@ -5,12 +5,14 @@ pub(crate) mod narrator;
 
 use std::io::ErrorKind;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::Path;
 
 use anyhow::anyhow;
 use serde_json::json;
 use tom::adversary::Adversary;
 use tom::{flavour, local_api};
 
+use crate::shared::options::join::JOIN_BY_NAME;
 use crate::shared::options::node_args::{NodeArgs, builder};
 use crate::shared::output::{say, warnings};
 use crate::shared::people::invited;
@@ -37,7 +39,7 @@ pub(crate) async fn run(
     args.check_carriers()?;
     say::never_wait();
     let dir = common.dir()?;
-    let listener = local_api::claim(&dir)?;
+    let listener = claim(&dir, &args)?;
     unlock::open_for_node(common)?;
     let key_socket = unlock::KeySocket::serve(&dir)?;
     let adversary = args.adversary.then(Adversary::default);
@@ -103,6 +105,18 @@ pub(crate) async fn run(
     control.end().await;
     carriers.shut_down(client).await;
     Ok(DONE)
+}
+
+/// Takes the folder's control socket. Whoever has an invite for a node that runs already is told how to use it.
+fn claim(dir: &Path, args: &NodeArgs) -> anyhow::Result<local_api::Listener> {
+    local_api::claim(dir).map_err(|error| {
+        if args.join.invites.is_empty() || !local_api::is_served(dir) {
+            return error;
+        }
+        let mut failure = local_api::Failure::of(&error);
+        failure.text = format!("{}. {JOIN_BY_NAME}", failure.text);
+        failure.into()
+    })
 }
 
 /// Says what the node is about to reveal or assume.
