@@ -7,7 +7,7 @@ use tom_core::identity::PublicKey;
 
 use super::notices::MAX_OFFERS_OF_SENDER;
 use super::round::Round;
-use super::{MAX_WAITING, MAX_WITH_PEER, Transfer, Transfers};
+use super::{MAX_WAITING, Transfer, Transfers};
 use crate::api::{Code, RequestError, TransferState as State};
 use crate::streams::is_within_share;
 
@@ -62,18 +62,10 @@ impl Transfers {
             .backlog
             .to(&transfer.peer, 0)
             .iter()
-            .take(MAX_WITH_PEER);
+            .take(MAX_OFFERS_OF_SENDER);
         let waiting = waiting.map(|entry| &*entry.transfer);
-        let (mut in_all, mut of_series) = (0, 0);
-        for other in self
-            .sent_to(transfer.peer)
-            .chain(waiting)
-            .filter(is_unanswered)
-        {
-            in_all += 1;
-            of_series += usize::from(other.more > transfer.more);
-        }
-        of_series >= MAX_OFFERS_OF_SENDER || in_all >= MAX_WITH_PEER
+        let earlier = self.sent_to(transfer.peer).chain(waiting);
+        earlier.filter(is_unanswered).count() >= MAX_OFFERS_OF_SENDER
     }
 
     /// Puts the offers that wait into the backlog, and sends those for which their recipient now has room.

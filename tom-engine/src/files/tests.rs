@@ -3,6 +3,7 @@
 use tom_core::time::{Instant, Span};
 
 use super::archive::MAX_ARCHIVED;
+use super::notices::MAX_OFFERS_OF_SENDER;
 use super::queue::MAX_QUEUED;
 use super::round::{KEPT_FOR, MAX_ENDED};
 use super::source::Source;
@@ -179,8 +180,8 @@ fn rounds_pass_over_offers_that_wait_until_those_expire() {
         .map(|it| end.restore(it, State::Offered))
         .collect();
     end.run();
-    assert_eq!(end.bench.take_sent().len(), MAX_WITH_PEER);
-    assert_eq!(end.transfers.all.len(), MAX_WITH_PEER);
+    assert_eq!(end.bench.take_sent().len(), MAX_OFFERS_OF_SENDER);
+    assert_eq!(end.transfers.all.len(), MAX_OFFERS_OF_SENDER);
     assert_eq!(end.transfers.list().len(), ids.len());
 
     assert!(end.status(&ids[100], true).unwrap().is_none());

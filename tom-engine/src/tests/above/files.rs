@@ -291,7 +291,7 @@ fn hundreds_of_offers_wait_across_a_restart_and_leave_room_for_messages() {
 #[test]
 fn a_recipient_gets_half_of_the_room_for_waiting_offers() {
     let mut net = star([1, 4]);
-    for number in 0..32 + 4_096 {
+    for number in 0..16 + 4_096 {
         net.offer_file(1, &format!("/out/{number}"));
         net.drain();
     }

@@ -51,6 +51,18 @@ impl Net {
     }
 }
 
+/// FIL-13.
+#[test]
+fn no_offer_is_refused_and_repeated_for_a_recipient_that_is_slow_at_first() {
+    let mut net = star([1, 3]);
+    net.send_many(100);
+    net.run(120);
+    let began = net.now;
+    net.accept_many(100);
+    let taken = net.now.since(began);
+    assert!(taken < Span::from_secs(5), "{taken:?}");
+}
+
 #[test]
 fn more_outcomes_than_are_listed_are_kept_across_a_restart() {
     const COUNT: usize = 300;
