@@ -25,7 +25,6 @@ pub(crate) use devices::{Size, calls_in, note_terms};
 #[cfg(feature = "heap")]
 pub(crate) use live::LiveWindow;
 pub(crate) use position::Position;
-#[cfg(feature = "open")]
 pub(crate) use queue::Outgoing;
 pub(crate) use queue::{Lane, SendQueue};
 pub(crate) use shares::{
