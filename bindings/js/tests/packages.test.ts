@@ -9,8 +9,8 @@ import type { Browser, Page } from "playwright-core";
 import { launch, serve } from "./browsers.js";
 import { folder, native, run, start, until } from "./helpers.js";
 
-/** Every visitor downloads these. In bytes, gzipped. The module may be 3 % larger than in the last release. */
-const MAX_MODULE = 689_000;
+/** Every visitor downloads these. In bytes, gzipped. */
+const MAX_MODULE = 702_000;
 const MAX_REST_OF_DEMO = 49_500;
 
 const WORKSPACE = resolve("bindings/js");

@@ -57,7 +57,7 @@ for (const [signal, file] of [
   });
 }
 
-test("a loop that has lost its connection gets what was published meanwhile, and repetitions are marked", async (t) => {
+test("a loop that has lost its connection gets what was published meanwhile, and no repetition", async (t) => {
   const [node, path, sockets] = [await running(t), folder(), [] as Socket[]];
   const forwarder = createServer((socket) => {
     sockets.push(socket);
@@ -71,12 +71,10 @@ test("a loop that has lost its connection gets what was published meanwhile, and
   assert.deepEqual(textsOf(await take(topic, texts.length)), texts);
   forwarder.close();
   for (const socket of sockets) socket.destroy();
-  // Ages are exact only to a second.
-  await pause(2_100);
   await source.publish("meanwhile");
   forwarder.listen(join(path, "control"));
-  const again = (await take(topic, texts.length + 1)).map(({ text, late }) => [text, late]);
-  assert.deepEqual(again, [...texts.map((text) => [text, true]), ["meanwhile", false]]);
+  const again = (await take(topic, 1)).map(({ text, late }) => [text, late]);
+  assert.deepEqual(again, [["meanwhile", false]]);
 });
 
 test("unconfirmed messages come again after a restart, and none is handled twice", async (t) => {

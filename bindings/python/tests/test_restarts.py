@@ -252,6 +252,19 @@ class Outages(RunningNodes):
             await topic.publish(b"same")
             self.assertEqual((await topic.receive(timeout=PATIENCE)).text, "same")
 
+    async def test_a_reader_skips_the_replay_that_it_has_had(self) -> None:
+        node = await self.tom_node()
+        client = await self.attached(node)
+        friend = await self.node(join=await client.invite())
+        topic, source = await client.subscribe("news"), await friend.subscribe("news")
+        for value in range(20):
+            await source.publish(b"%d" % value)
+            self.assertEqual((await topic.receive(timeout=PATIENCE)).text, str(value))
+        await self.reconnected(client, node)
+        await source.publish(b"new")
+        heard = await topic.receive(timeout=PATIENCE)
+        self.assertEqual((heard.text, heard.late, heard.missed), ("new", False, 0))
+
     async def test_transfers_and_a_loop_over_offers_go_on(self) -> None:
         node = await self.tom_node()
         client = await self.attached(node)
@@ -278,6 +291,10 @@ class Outages(RunningNodes):
             task = asyncio.ensure_future(wait(timeout=0.1))
             await asyncio.wait([task], timeout=PATIENCE)
             self.assertIsInstance(task.exception(), TimeoutError)
+        for work in topic.publish(b"never", timeout=0.1), client.send_file(ABSENT, __file__, timeout=0.1):
+            sent = asyncio.ensure_future(work)
+            await asyncio.wait([sent], timeout=PATIENCE)
+            self.assertIsInstance(sent.exception(), TimeoutError)
         with self.assertRaises(UnprovenError) as unsent:
             await soon(client.send(ABSENT, b"never", timeout=0.1))
         with self.assertRaises(RefusedError) as refused:

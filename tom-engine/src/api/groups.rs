@@ -136,5 +136,9 @@ replies! {
         late: bool,
         /// How many publications are known to be lost just before it: on their way, or because this reader was too slow.
         missed: u64,
+        /// It names one subscription of the publisher, or is empty if that is of release 0.6 or earlier.
+        run: Hex,
+        /// The publication's number in its `run`. By these two, a reader knows what comes again after this node's restart.
+        count: u32,
     }
 }

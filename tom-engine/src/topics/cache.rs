@@ -176,6 +176,8 @@ impl Cache {
                     .as_millis(),
                 late: entry.is_late,
                 missed: entry.place - last - 1,
+                run: Hex(kept.stamp.number.map_or(Vec::new(), |it| it.run.into())),
+                count: kept.stamp.number.map_or(0, |it| it.count),
             });
             last = entry.place;
         }

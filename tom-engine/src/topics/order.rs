@@ -22,8 +22,8 @@ type Run = [u8; 3];
 /// The position of a publication among those of its publisher.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Number {
-    run: Run,
-    count: u32,
+    pub(super) run: Run,
+    pub(super) count: u32,
 }
 
 impl Number {

@@ -4,6 +4,7 @@ import { type Answer, type api, ClosedError, CodedError } from "tom-protocol";
 import { readOptions, timeLimit } from "./arguments.js";
 import type { Notice } from "./backend.js";
 
+const LONGEST_LOOK_MS = 1_000;
 const LOOK_EVERY_MS = 100;
 
 /** The options of whatever waits for others. */
@@ -77,9 +78,11 @@ export async function waitUntil(
 ): Promise<void> {
   const { timeout_ms, signal } = readOptions(options, "timeout_ms", "signal");
   const until = performance.now() + timeLimit(timeout_ms);
-  while (!(await holds(signal))) {
+  for (; ; await pause(LOOK_EVERY_MS)) {
+    // A look waits for a node that restarts.
+    const { woken, wake } = pauseUntil(Math.max(until, performance.now() + LONGEST_LOOK_MS), undefined);
+    if (await Promise.race([holds(signal), woken]).finally(wake)) return;
     if (performance.now() >= until) throw new CodedError(why, { code });
-    await pause(LOOK_EVERY_MS);
   }
 }
 

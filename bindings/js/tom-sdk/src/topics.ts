@@ -1,9 +1,13 @@
-import { type api, type Bytes, ClosedError, fromHex, toHex } from "tom-protocol";
-import { afterRestart, type Link, patiently, unlessEnded, type Waiting, waitUntil } from "./link.js";
+import { type api, type Bytes, ClosedError, CodedError, fromHex, toHex } from "tom-protocol";
+import { afterRestart, type Link, patiently, pause, unlessEnded, type Waiting, waitUntil } from "./link.js";
 import type { Pages } from "./pages.js";
 
 /** A publisher dates its publications in whole seconds. */
 const AGE_ERROR_MS = 1_000;
+/** A loop remembers how far it has read so many runs of publishers. */
+const MAX_RUNS = 1_024;
+const WAIT_FOR_ROOM_MS = 10_000;
+const TRY_AGAIN_MS = 10;
 
 export interface Publication {
   /** The address that signed the publication. */
@@ -12,7 +16,7 @@ export interface Publication {
   text: string;
   /** How long ago it was published, to about a second. Null if the node is of release 0.6 or earlier. */
   age_ms: number | null;
-  /** Whether a later one of its publisher has come before it, or it may be a repetition after the node's restart. */
+  /** Whether a later one of its publisher has come before it, or may have before the node's restart. */
   late: boolean;
   /** How many publications are known to be lost just before it: on their way, or because this loop was too slow. */
   missed: number;
@@ -23,7 +27,7 @@ export interface Publication {
  * them, and a new loop goes on where the last has ended. Nothing in a topic is proven.
  */
 export interface Topic extends AsyncIterable<Publication> {
-  /** Publishes up to 16,384 bytes. In a topic that has an owner, pass the owner's `grant`. */
+  /** Publishes up to 16,384 bytes, and waits up to 10 s for room. In a topic that has an owner, pass the owner's `grant`. */
   publish(data: string | Uint8Array, grant?: string): Promise<void>;
   /** The number of subscribers that this node exchanges publications with. While it is 0, nobody receives them. */
   peers(): Promise<number>;
@@ -37,6 +41,7 @@ interface Subscription {
   users: number;
   /** The topic's id, once the node has subscribed in its present run. */
   ready: Promise<string>;
+  lastPublish: Promise<void>;
   release(): Promise<void>;
 }
 
@@ -47,26 +52,43 @@ interface Cursor {
   place: number;
   /** When the newest publication so far was published, as a time of `Date.now()`. */
   newestAt: number;
-  /** What was published before this time may have been read in an earlier run. */
-  repeatsUntil: number;
+  /** The same at the node's last restart. */
+  newestBefore: number;
+  /** The highest count that it has had of each publisher's run, the latest last. */
+  counts: Map<string, number>;
+  /** What was missed before the repetitions that it has skipped. */
+  missed: number;
 }
 
-/** Moves a cursor over a publication that the node has handed out at the time `fetchedAt`. */
-function read(cursor: Cursor, it: api.Publication, fetchedAt: number): Publication {
+/** Moves a cursor over a publication that the node has handed out at the time `fetchedAt`. Skips a repetition. */
+function read(cursor: Cursor, it: api.Publication, fetchedAt: number): Publication | undefined {
   // A node of release 0.6 has none of these, but numbers its places without gaps.
   const skipped = cursor.place > 0 ? it.place - cursor.place - 1 : 0;
-  const { age_ms, late = false, missed = skipped }: Partial<api.Publication> = it;
+  const { age_ms, late = false, missed = skipped, run, count = 0 }: Partial<api.Publication> = it;
   const publishedAt = fetchedAt - (age_ms ?? 0);
   cursor.place = it.place;
+  cursor.missed += missed;
+  const key = `${it.publisher} ${run}`;
+  const highest = cursor.counts.get(key);
+  if (run && !late) {
+    if (highest !== undefined && count <= highest) return undefined;
+    cursor.counts.delete(key);
+    cursor.counts.set(key, count);
+    if (cursor.counts.size > MAX_RUNS) cursor.counts.delete(cursor.counts.keys().next().value ?? key);
+  }
+  // Without a count to compare, only its time tells. One without a number may be a repetition too.
+  const mayBeOlder = highest === undefined && publishedAt < cursor.newestBefore + (run ? -AGE_ERROR_MS : AGE_ERROR_MS);
   cursor.newestAt = Math.max(cursor.newestAt, publishedAt);
+  const allMissed = cursor.missed;
+  cursor.missed = 0;
   const data = fromHex(it.hex);
   return {
     publisher: it.publisher,
     data,
     text: new TextDecoder().decode(data),
     age_ms: age_ms === undefined ? null : Math.max(Date.now() - publishedAt, age_ms),
-    late: late || publishedAt < cursor.repeatsUntil,
-    missed,
+    late: late || mayBeOlder,
+    missed: allMissed,
   };
 }
 
@@ -111,6 +133,7 @@ export class Topics {
     const subscription: Subscription = {
       users: 0,
       ready: ask(),
+      lastPublish: Promise.resolve(),
       release: async () => {
         if (--subscription.users > 0) return;
         this.#subscriptions.delete(key);
@@ -130,14 +153,14 @@ export class Topics {
   #open(subscription: Subscription, topic: string): Topic {
     const { link, pages } = this;
     const ending = new AbortController();
-    let ended: Cursor = { restarts: link.restarts(), place: 0, newestAt: 0, repeatsUntil: 0 };
+    let ended: Cursor = { restarts: link.restarts(), place: 0, newestAt: 0, newestBefore: 0, counts: new Map(), missed: 0 };
     const peers = async (signal?: AbortSignal) =>
       (await link.request({ do: "subscriptions" }, signal)).find((it) => it.topic === topic)?.peers ?? 0;
 
     async function nextPage(cursor: Cursor): Promise<api.Publication[]> {
       const restarts = link.restarts();
       if (cursor.restarts !== restarts) {
-        Object.assign(cursor, { restarts, place: 0, repeatsUntil: cursor.newestAt + AGE_ERROR_MS });
+        Object.assign(cursor, { restarts, place: 0, newestBefore: cursor.newestAt });
       }
       try {
         await subscription.ready;
@@ -149,9 +172,26 @@ export class Topics {
       return [];
     }
 
+    async function publishBy(request: api.PublishRequest, until: number): Promise<void> {
+      for (; ; await pause(TRY_AGAIN_MS)) {
+        try {
+          await link.request(request);
+          return;
+        } catch (error) {
+          const lacksRoom = error instanceof CodedError && error.code === "busy";
+          if (!lacksRoom || performance.now() >= until) throw error;
+        }
+      }
+    }
+
     return {
       async publish(data, grant) {
-        await link.request({ do: "publish", topic, hex: toHex(data), grant });
+        const request: api.PublishRequest = { do: "publish", topic, hex: toHex(data), grant };
+        const until = performance.now() + WAIT_FOR_ROOM_MS;
+        // They take turns, so that none passes one that waits for room.
+        const published = subscription.lastPublish.then(() => publishBy(request, until));
+        subscription.lastPublish = published.catch(() => {});
+        await published;
       },
       peers: () => peers(),
       waitForPeer: (options = {}) => waitUntil(peers, options, "awaits_peer", "no other subscriber was found"),
@@ -161,12 +201,15 @@ export class Topics {
         await subscription.release();
       },
       async *[Symbol.asyncIterator]() {
-        const cursor = { ...ended };
+        const cursor = { ...ended, counts: new Map(ended.counts) };
         try {
           while (!ending.signal.aborted && !link.closed.aborted) {
             const page = await nextPage(cursor);
             const fetchedAt = Date.now();
-            for (const it of page) yield read(cursor, it, fetchedAt);
+            for (const it of page) {
+              const publication = read(cursor, it, fetchedAt);
+              if (publication) yield publication;
+            }
           }
         } finally {
           if ((cursor.restarts - ended.restarts || cursor.place - ended.place) > 0) ended = cursor;

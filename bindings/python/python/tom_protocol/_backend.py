@@ -62,7 +62,6 @@ class Backend(ABC):
     """A deadline is a time of the event loop, after which a method raises `TimeoutError`."""
 
     address: str
-    may_restart = False
 
     @abstractmethod
     async def start(self) -> None: ...

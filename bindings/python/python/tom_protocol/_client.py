@@ -411,7 +411,8 @@ class Client(AsyncCalls):
         While too many transfers are under way it waits, and after `timeout` raises with the code `busy` or `limit`.
         """
         wait_ms = wait_for_room_ms(timeout)
-        sent = Transfer(self, await self.call({"do": "send_file", "to": to, "path": absolute(path), "wait_ms": wait_ms}))
+        request: api.SendFileRequest = {"do": "send_file", "to": to, "path": absolute(path), "wait_ms": wait_ms}
+        sent = Transfer(self, await self._started().unless_away(self.call(request), deadline_after(timeout)))
         sent._watch()
         return sent
 

@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import math
-from collections import deque
+from collections import OrderedDict
 from dataclasses import dataclass
 
-from ._backend import NUMBERS_PER_RUN
-
-_REMEMBERED = 16_384
+_MAX_RUNS = 1_024
 # How far two estimates of one publication's time may differ, in seconds. Its publisher gives it in whole ones.
 _TOLERANCE = 1.2
 
@@ -24,64 +22,37 @@ class Heard:
     """On the monotonic clock."""
     late: bool
     missed: int
-    first_place: int
-    """Lower than `place` if the node had it before a restart."""
-
-
-@dataclass(frozen=True, slots=True)
-class _Trace:
-    fingerprint: int
-    publisher: str
-    published: float
-    first_place: int
+    run: str
+    """Empty if its publisher or the node is of release 0.6 or earlier."""
+    count: int
 
 
 class Replays:
-    """A publication has no id, so it is known by its publisher, its bytes and its time. A doubtful one is `late`."""
+    """How far one reader has read each publisher."""
 
-    def __init__(self, own_address: str) -> None:
-        self._own_address = own_address
-        self._newest = 0
-        self._traces: deque[_Trace] = deque(maxlen=_REMEMBERED)
-        self._expected: dict[int, deque[_Trace]] = {}
-        self._latest_by_publisher: dict[str, float] = {}
-        self._first_places: dict[int, int] = {}
+    def __init__(self) -> None:
+        self._counts: OrderedDict[tuple[str, str], int] = OrderedDict()
+        self._newest = -math.inf
+        self._newest_before = -math.inf
 
-    def mark(self, heard: Heard) -> None:
-        """It may be given the same place again, for a slower reader."""
+    def note_restart(self) -> None:
+        self._newest_before = self._newest
+
+    def is_repeat(self, heard: Heard) -> bool:
+        return not heard.late and heard.count <= self._counts.get((heard.publisher, heard.run), -1)
+
+    def take(self, heard: Heard) -> bool:
+        """Returns whether a later one has come before it, or may have."""
+        key = heard.publisher, heard.run
+        is_known = key in self._counts
+        if heard.run and not heard.late:
+            self._counts[key] = heard.count
+            self._counts.move_to_end(key)
+            if len(self._counts) > _MAX_RUNS:
+                self._counts.popitem(last=False)
         if heard.published is None:
-            return
-        if heard.place // NUMBERS_PER_RUN > self._newest // NUMBERS_PER_RUN:
-            self._begin_run()
-        trace = _Trace(hash((heard.publisher, heard.data)), heard.publisher, heard.published, heard.place)
-        if heard.place > self._newest:
-            self._newest = heard.place
-            if original := self._take_original(trace):
-                self._first_places[heard.place] = original.first_place
-            else:
-                self._traces.append(trace)
-        heard.first_place = self._first_places.get(heard.place, heard.place)
-        if heard.first_place == heard.place:
-            heard.late |= self._may_be_stale(trace)
-
-    def _begin_run(self) -> None:
-        self._expected, self._latest_by_publisher, self._first_places = {}, {}, {}
-        for trace in self._traces:
-            self._expected.setdefault(trace.fingerprint, deque()).append(trace)
-            self._latest_by_publisher[trace.publisher] = trace.published
-
-    def _take_original(self, trace: _Trace) -> _Trace | None:
-        alike = self._expected.get(trace.fingerprint)
-        while alike and alike[0].published < trace.published - _TOLERANCE:
-            alike.popleft()
-        if not alike or alike[0].published > trace.published + _TOLERANCE:
-            return None
-        # Another publisher replays before it goes on. This node cannot, so its new publication may look like an old one.
-        is_own = trace.publisher == self._own_address
-        return None if is_own and trace.published > self._latest_by_publisher[trace.publisher] else alike.popleft()
-
-    def _may_be_stale(self, trace: _Trace) -> bool:
-        """The node cannot tell, since it has forgotten what came before its restart."""
-        latest = self._latest_by_publisher.get(trace.publisher, -math.inf)
-        is_alike = bool(self._expected.get(trace.fingerprint))
-        return trace.published < (latest + _TOLERANCE if is_alike else latest - _TOLERANCE)
+            return heard.late
+        self._newest = max(self._newest, heard.published)
+        # Without a count to compare, only its time tells. One without a number may be a repeat too.
+        doubt = -_TOLERANCE if heard.run else _TOLERANCE
+        return heard.late or (not is_known and heard.published < self._newest_before + doubt)

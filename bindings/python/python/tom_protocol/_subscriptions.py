@@ -15,7 +15,7 @@ from . import api
 from ._backend import Backend
 from ._errors import ClosedError, RefusedError
 from ._pages import Feed
-from ._replays import Heard, Replays
+from ._replays import Heard
 from ._streams import spawn
 
 # How long a publication waits for room before its next try, in seconds.
@@ -38,7 +38,7 @@ class Subscription:
 
     def __init__(self, backend: Backend, topic: str) -> None:
         self.topic = topic
-        self.feed = Feed(partial(_fetch, backend, topic, Replays(backend.address) if backend.may_restart else None))
+        self.feed = Feed(partial(_fetch, backend, topic))
         self.start = Start()
         self._backend = backend
         # The node only counts subscriptions, so a second `unsubscribe` would end somebody else's.
@@ -106,7 +106,7 @@ class Subscription:
             self._lack_of_room = None
 
 
-async def _fetch(backend: Backend, topic: str, replays: Replays | None, after: int, wait: bool) -> list[tuple[int, Heard]]:
+async def _fetch(backend: Backend, topic: str, after: int, wait: bool) -> list[tuple[int, Heard]]:
     entries = await backend.call({"do": "publications", "topic": topic, "after": after, "wait": wait})
     now, page = time.monotonic(), []
     for entry in entries:
@@ -119,10 +119,9 @@ async def _fetch(backend: Backend, topic: str, replays: Replays | None, after: i
             published=None if age_ms is None else now - age_ms / 1000,
             late=entry.get("late", False),
             missed=entry.get("missed", 0),
-            first_place=entry["place"],
+            run=entry.get("run", ""),
+            count=entry.get("count", 0),
         )
-        if replays:
-            replays.mark(heard)
         page.append((heard.place, heard))
     return page
 

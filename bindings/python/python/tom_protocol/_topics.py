@@ -14,6 +14,7 @@ from ._bridge import deadline_after
 from ._closing import Linger
 from ._errors import ClosedError, GoneError, coded
 from ._pages import Pages
+from ._replays import Replays
 from ._subscriptions import Subscription
 from ._waiting import until
 
@@ -32,7 +33,7 @@ class Publication:
     """The seconds from its publishing until this reader got it. Its time on the way is by its publisher's clock, in
     whole seconds. `None` from a running node of release 0.6 or earlier."""
     late: bool = field(default=False, compare=False)
-    """Whether a later publication of its publisher has come before it, or it may be a repeat after the node's restart."""
+    """Whether a later publication of its publisher has come before it, or may have before the node's restart."""
     missed: int = field(default=0, compare=False)
     """How many publications are known to be lost just before it: on their way, or because this reader was too slow."""
 
@@ -59,7 +60,8 @@ class Topic(AsyncIterator[Publication]):
         self._pages = Pages(node._started(), subscription.feed)
         self._start = subscription.start
         self._last_place = 0
-        self._place_at_restart = 0
+        self._replays = Replays()
+        self._missed = 0
 
     def __repr__(self) -> str:
         return f"<Topic {self._name}>"
@@ -71,7 +73,8 @@ class Topic(AsyncIterator[Publication]):
         """
         self._check_open()
         request: api.PublishRequest = {"do": "publish", "topic": self._topic, "hex": data.hex(), "grant": grant}
-        published = await self._subscription.publish(request, deadline_after(timeout))
+        deadline = deadline_after(timeout)
+        published = await self._node._started().unless_away(self._subscription.publish(request, deadline), deadline)
         if published["peers"]:
             self._linger.renew()
             self._node._work.linger.renew()
@@ -83,15 +86,17 @@ class Topic(AsyncIterator[Publication]):
             heard = await self._pages.next(deadline)
             before, self._last_place = self._last_place, heard.place
             if not _is_same_run(before, heard.place):
-                self._place_at_restart = before
-            # Otherwise this reader has had it before the node's restart.
-            if heard.first_place > self._place_at_restart:
+                self._replays.note_restart()
+            self._missed += heard.missed
+            if not self._replays.is_repeat(heard):
                 break
-        missed, start = heard.missed, self._start.place
+        missed, start = self._missed, self._start.place
+        self._missed = 0
         if not before and start is not None and _is_same_run(start, heard.place):
             missed = heard.place - start - 1
         age = None if heard.published is None else time.monotonic() - heard.published
-        return Publication(publisher=heard.publisher, data=heard.data, age=age, late=heard.late, missed=missed)
+        late = self._replays.take(heard)
+        return Publication(publisher=heard.publisher, data=heard.data, age=age, late=late, missed=missed)
 
     async def peers(self) -> int:
         """How many subscribers this node exchanges publications with. While it is 0, no other node gets them."""

@@ -697,11 +697,13 @@ class PublicationsRequest(_PublicationsRequest, TypedDict, total=False):
 class Publication(TypedDict):
     """A publication in a topic. Each subscriber keeps it for 90 s, or until newer ones need its room."""
     age_ms: int  # How many milliseconds ago it was published. The time on its way is by its publisher's clock, in whole seconds.
+    count: int  # The publication's number in its `run`. By these two, a reader knows what comes again after this node's restart.
     hex: Hex  # The publication's bytes.
     late: bool  # Whether a later publication of its publisher has come before it.
     missed: int  # How many publications are known to be lost just before it: on their way, or because this reader was too slow.
     place: int  # The publication's position in the order of delivery at this node. Give it as `after` to get the later ones.
     publisher: Address  # The address that signed the publication.
+    run: Hex  # It names one subscription of the publisher, or is empty if that is of release 0.6 or earlier.
 
 PublicationsAnswer: TypeAlias = list[Publication]
 

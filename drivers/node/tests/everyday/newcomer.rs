@@ -26,6 +26,9 @@ fn naming_by_an_invite_joins_the_running_node_also_after_it_is_killed() {
         let (code, _, err) = ben.run(refused);
         assert!(code != 0 && err.contains("`tom name NAME INVITE`"), "{err}");
     }
+    let two = format!("I am {}, and Ann is {invite}", ok(&ben, &["invite"]));
+    let (code, _, err) = ben.run(&["name", "Ann", &two]);
+    assert!(code == 2 && err.contains("several people"), "{err}");
     ok(&ben, &["name", "Ann", &format!("Join me: {invite}.")]);
     wait_for("the link", || {
         summary(&ann).starts_with("connected  yes, to 1 node\n")

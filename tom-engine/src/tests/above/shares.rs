@@ -234,12 +234,12 @@ fn calls_by_name_share_a_lookup_or_wait_for_one() {
 fn offers_for_absent_friends_stop_no_file_to_another() {
     let mut net = star([1, 3]);
     let mut offers = 0;
-    for absent in 10..26 {
+    for absent in 10..42 {
         let offer = |number: &usize| net.offer_small_file(1, absent, &number.to_string()).is_ok();
-        offers += (0..40).take_while(offer).count();
+        offers += (0..20).take_while(offer).count();
     }
-    // Beyond the 32 that are under way, a friend's offers wait for their turn.
-    assert_eq!(offers, 11 * 40 + 32 + 4 * 4);
+    // Beyond the 16 that are under way, a friend's offers wait for their turn.
+    assert_eq!(offers, 23 * 20 + 16 + 8 * 4);
     net.assert_file_arrives(1, 3);
 }
 

@@ -28,8 +28,6 @@ _FAREWELL = 2
 class RunningNode(Backend):
     """No part refers to it, so a forgotten client can be collected, and then hangs up."""
 
-    may_restart = True
-
     def __init__(self, path: str, patience: float | None) -> None:
         self._link = link = Link(path, patience)
         self._requests = Requests(link)

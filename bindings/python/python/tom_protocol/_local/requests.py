@@ -36,7 +36,7 @@ _REPEATABLE = {
     *("accept", "anchor", "blocked", "contacts", "dial", "encryption", "find", "grants", "groups", "invite", "join"),
     *("keep", "members", "offers", "open_port", "outbox", "path", "peers", "people", "ports", "posts", "proofs"),
     *("publications", "safety_number", "serve", "services", "status", "subscribe", "subscriptions"),
-    *("transfer_status", "transfers", "version"),
+    *("get_file", "transfer_status", "transfers", "version"),
 }
 
 

@@ -47,6 +47,10 @@ pub(crate) async fn name(common: &Common, args: &NameArgs) -> anyhow::Result<u8>
         (args.petname.clone(), who::find(common, person).await?)
     };
     let address = who.address;
+    if has_invite_of_another(person, &address) {
+        let why = "that text has the invites of several people; give only one";
+        return Err(WrongInput(why.into()).into());
+    }
     if who.invite.is_none() {
         Join::ensure_none_given(common, "only an invite makes `tom name` run a node")?;
     }
@@ -73,6 +77,12 @@ pub(crate) async fn name(common: &Common, args: &NameArgs) -> anyhow::Result<u8>
     }
     crate::shared::encryption::prepare(common, address).await;
     Ok(DONE)
+}
+
+fn has_invite_of_another(text: &str, address: &tom::Address) -> bool {
+    let starts = text.match_indices("tom://").map(|(at, _)| &text[at..]);
+    let mut invites = starts.filter_map(|rest| rest.parse::<Invite>().ok());
+    invites.any(|invite| invite.peer.address != *address)
 }
 
 /// Has the running node join by an invite, or else one that ends with this command. Either keeps the invite.

@@ -1,5 +1,6 @@
 //! `tom pub` and `tom sub`. A subscription belongs to its connection, so it ends with the command.
 
+use std::collections::VecDeque;
 use std::env::VarError;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -9,7 +10,7 @@ use clap::Args;
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 use tom::api::reply::Publication;
-use tom::api::{Hex, request};
+use tom::api::{Address, Hex, request};
 
 use super::read::{shown, utf8};
 use crate::shared::control::{Answer, Connection, add_fields, ask, patience};
@@ -199,6 +200,36 @@ async fn tell_if_alone(common: &Common, topic: &Hex) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// The highest count of each publisher's run that was printed, the latest first.
+#[derive(Default)]
+struct Printed(VecDeque<(Address, Hex, u32)>);
+
+impl Printed {
+    const MAX_RUNS: usize = 1_024;
+
+    /// Returns false for one that a restarted node has got again.
+    fn note(&mut self, publication: &Publication) -> bool {
+        let Publication {
+            publisher,
+            run,
+            count,
+            ..
+        } = publication;
+        if run.0.is_empty() || publication.late {
+            return true;
+        }
+        let at =
+            (self.0.iter()).position(|(other, its_run, _)| other == publisher && its_run == run);
+        let highest = at
+            .and_then(|at| self.0.remove(at))
+            .map(|(.., highest)| highest);
+        self.0.truncate(Self::MAX_RUNS - 1);
+        self.0
+            .push_front((*publisher, run.clone(), highest.unwrap_or(0).max(*count)));
+        highest.is_none_or(|highest| highest < *count)
+    }
+}
+
 fn tell_if_missed(count: u64) {
     if count > 0 {
         let text = format!("publications are missing here: {count}");
@@ -213,6 +244,7 @@ async fn print_all(
     people: &who::Directory,
 ) -> anyhow::Result<()> {
     let mut after = 0;
+    let mut printed = Printed::default();
     loop {
         let page = match topic.next(after).await {
             Ok(page) => page,
@@ -225,6 +257,10 @@ async fn print_all(
         };
         for publication in page {
             after = publication.place;
+            if !printed.note(&publication) {
+                tell_if_missed(publication.missed);
+                continue;
+            }
             if common.json {
                 say::write(people.json_about(&publication.publisher, &publication.json))?;
             } else {
