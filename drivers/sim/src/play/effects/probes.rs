@@ -80,7 +80,10 @@ pub(super) const PREPARE: Probe = Probe::State {
         // Otherwise the node may have a key, or remember a classical peer, and does not ask.
         let is_fresh =
             scene.has_all_keys(watch.peer) && !scene.faults.has_struck("upgrade", &[watch.peer]);
-        (is_hybrid(watch.node) && is_hybrid(watch.peer) && is_fresh).then_some(watch.peer)
+        // No metered link is spent on an exchange. Spec HYB-19.
+        let is_metered = |node| scene.was_of(node, Kind::MeteredGuest, crate::time::Time::ZERO);
+        let exchanges = |node| is_hybrid(node) && !is_metered(node);
+        (exchanges(watch.node) && exchanges(watch.peer) && is_fresh).then_some(watch.peer)
     },
     holds: |scene, watch| {
         let encryption = request::Encryption::new(scene.address(watch.node));
