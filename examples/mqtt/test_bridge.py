@@ -321,7 +321,7 @@ class CommandLifeTest(BridgeTest):
         self.assert_carries("21.5")
 
     def test_a_life_that_no_command_can_meet_is_logged(self) -> None:
-        self.list += "command_life 1\n"
+        self.list = self.list.replace(f"command_life {self.LIFE_S}", "command_life 1")
         self.start()
         self.rig.await_line("bridge", "give command_life 2 or more")
         self.rig.publish(self.command, "do-unlock")

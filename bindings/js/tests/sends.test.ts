@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { type SendOptions, type Tom } from "tom-sdk";
+import type { SendOptions, Tom } from "tom-sdk";
 import { folder, SCALE, until } from "./helpers.js";
 import { attached, beBusy, numbers, own, running, timeout_ms, untilOutboxHas } from "./running.js";
 

@@ -153,7 +153,14 @@ export class Topics {
   #open(subscription: Subscription, topic: string): Topic {
     const { link, pages } = this;
     const ending = new AbortController();
-    let ended: Cursor = { restarts: link.restarts(), place: 0, newestAt: 0, newestBefore: 0, counts: new Map(), missed: 0 };
+    let ended: Cursor = {
+      restarts: link.restarts(),
+      place: 0,
+      newestAt: 0,
+      newestBefore: 0,
+      counts: new Map(),
+      missed: 0,
+    };
     const peers = async (signal?: AbortSignal) =>
       (await link.request({ do: "subscriptions" }, signal)).find((it) => it.topic === topic)?.peers ?? 0;
 

@@ -47,8 +47,7 @@ export class TaggedSends {
       isText(to) &&
       isText(port ?? "") &&
       typeof require_hybrid === "boolean" &&
-      ((life_s ?? null) === null ||
-        (hasOptions && Number.isSafeInteger(life_s) && Number(life_s) > 0)) &&
+      ((life_s ?? null) === null || (hasOptions && Number.isSafeInteger(life_s) && Number(life_s) > 0)) &&
       [quiet, trace, automatic].every((flag) => flag === false || (hasOptions && flag === true))
     );
   }
@@ -57,7 +56,19 @@ export class TaggedSends {
     const { to, hex, port, life_s, require_hybrid, quiet, trace, automatic } = request;
     const tag = ++this.#tags;
     return new Promise((resolve, reject) => {
-      this.connection.tell({ do: "send", to, hex, port, life_s, require_hybrid, quiet, trace, automatic, wait_ms, tag });
+      this.connection.tell({
+        do: "send",
+        to,
+        hex,
+        port,
+        life_s,
+        require_hybrid,
+        quiet,
+        trace,
+        automatic,
+        wait_ms,
+        tag,
+      });
       this.#takers.set(tag, (first) => {
         const failure = failureIn(first);
         if (!first || failure) return reject(failure ?? new ClosedError("the connection to the node has ended"));
