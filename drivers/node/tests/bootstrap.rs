@@ -188,7 +188,7 @@ fn an_invite_names_who_made_it_and_says_when_nobody_answers() {
     let [ann, bob, sly] = [40, 41, 42].map(|n| Identity::from_seed([n; 32]).address());
     let names = ["--data", dir.text(), "name", "bob", &bob.to_string()];
     assert_eq!(run(&names).0, 0);
-    let invites = [(ann, "Ann%20A%2E"), (sly, "B0b")];
+    let invites = [(ann, "Ann%20A."), (sly, "B0b")];
     let invites = invites.map(|(who, name)| format!("tom://{who}@{at}?name={name}"));
     let mut process = tom()
         .args(["--data", dir.text(), "node", "--with-parent"])

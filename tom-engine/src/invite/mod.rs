@@ -108,6 +108,8 @@ impl fmt::Display for Invite {
             write!(f, "{mark}name=")?;
             // A reader would take a mark at the invite's end for that of a sentence.
             let ends_invite = !self.peer.place.contains(',');
+            let stem = name.strip_suffix('.');
+            let ends_invite = ends_invite && !stem.is_some_and(|it| ends_with_initial(it, " "));
             name.bytes().enumerate().try_for_each(|(at, byte)| {
                 let is_last = ends_invite && at + 1 == name.len();
                 if byte.is_ascii_alphanumeric() || is_plain(byte) && !is_last {
@@ -133,11 +135,22 @@ fn is_plain(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.' | b'_' | b'~')
 }
 
+/// The full stop after an initial, as in "Bob B.", belongs to the name.
+fn ends_with_initial(name: &str, space: &str) -> bool {
+    let before = name.strip_suffix(|c: char| c.is_ascii_alphabetic());
+    before.is_some_and(|before| before.ends_with(space))
+}
+
 /// A query without the punctuation after a name at its end. A name that has nothing else keeps it.
 fn without_final_marks(query: &str) -> &str {
     let trimmed = query.trim_end_matches(|c: char| !c.is_alphanumeric() && !"%&=".contains(c));
     let last = trimmed.split('&').next_back().unwrap_or_default();
     match last.split_once('=') {
+        Some(("name", name))
+            if ends_with_initial(name, "%20") && query[trimmed.len()..].starts_with('.') =>
+        {
+            &query[..=trimmed.len()]
+        }
         Some(("name", name)) if !name.is_empty() => trimmed,
         _ => query,
     }
@@ -194,9 +207,8 @@ mod tests {
         );
         assert_eq!(invite.name.as_deref(), Some("Zoë K."));
         assert_eq!(invite.to_string(), text);
-        let first_release = format!(
-            "tom://{address}@a.example:4433,[2001:db8::1]:1,10.0.0.7:2?name=Zo%C3%AB%20K%2E"
-        );
+        let first_release =
+            format!("tom://{address}@a.example:4433,[2001:db8::1]:1,10.0.0.7:2?name=Zo%C3%AB%20K.");
         assert_eq!(first_release.parse(), Ok(invite));
     }
 
@@ -238,7 +250,7 @@ mod tests {
     #[test]
     fn what_came_along_with_a_pasted_invite_does_no_harm() {
         let address = somebody();
-        let named = format!("tom://{address}@192.0.2.7:4433?name=Ann%20B%2E");
+        let named = format!("tom://{address}@192.0.2.7:4433?name=Ann%20B.");
         let many = format!("tom://{address}@192.0.2.7:4433?at=%5B2001:db8::1%5D:1");
         for link in [&named, &many] {
             let (line, rest) = link.split_at(80);

@@ -183,7 +183,7 @@ class Client(AsyncCalls):
         except TimeoutError:
             late = UnprovenError("the node did not accept the message in time; see its outbox and status")
             raise coded(late, "not_accepted") from None
-        sending = Sending(backend, progress)
+        sending = Sending(backend, backend.address, progress)
         try:
             await sending._wait(deadline)
         except UnprovenError as error:
@@ -217,7 +217,8 @@ class Client(AsyncCalls):
     ) -> Sending:
         """Returns once the message is in the outbox, and on disk if there is a data folder. Waits for room."""
         backend = self._started()
-        return Sending(backend, await backend.submit(Outgoing(to, data, lifetime, priority, port, require_hybrid), None))
+        progress = await backend.submit(Outgoing(to, data, lifetime, priority, port, require_hybrid), None)
+        return Sending(backend, backend.address, progress)
 
     def messages(self, *, port: str | None = None) -> AsyncIterator[Message]:
         """Confirms and yields messages until the node closes. Each message goes to one reader.
@@ -490,8 +491,10 @@ async def attach(path: str | os.PathLike[str], *, reconnect_timeout: float | Non
 class Sending:
     """The progress of an outgoing message. The node sends it whether or not this object is kept."""
 
-    def __init__(self, backend: Backend, progress: Progress) -> None:
-        self._backend = backend
+    def __init__(self, bridge: Backend, node: str, progress: Progress) -> None:
+        # The node runs for as long as this can be awaited.
+        self._bridge = bridge
+        self._node_address = node
         self._progress = progress
 
     def __repr__(self) -> str:
@@ -505,7 +508,7 @@ class Sending:
     @property
     def message_id(self) -> bytes:
         """The `Message.id` that the recipient sees."""
-        return message_id(self._backend.address, self.id)
+        return message_id(self._node_address, self.id)
 
     @property
     def state(self) -> State:

@@ -9,7 +9,7 @@ fn invites() -> Vec<String> {
     let queries = [
         String::new(),
         "?name=Ann".into(),
-        "?name=Zo%C3%AB%20K%2E".into(),
+        "?name=Zo%C3%AB%20K.".into(),
         "?name=Ann&at=%5B2001:db8::1%5D:4433".into(),
         format!("?name=A.&at=10.0.0.7:2&via={relay}@relay.example:443"),
     ];
