@@ -53,12 +53,12 @@ class Topic(AsyncIterator[Publication]):
     Each object gets every publication, and a new loop over it goes on where the last has ended.
     """
 
-    def __init__(self, node: Client, name: str, subscription: Subscription) -> None:
-        self._node, self._name, self._subscription, self._topic = node, name, subscription, subscription.topic
-        self._unsubscribe = weakref.finalize(self, subscription.leave)
+    def __init__(self, node: Client, name: str, topic: Subscription) -> None:
+        self._node, self._name, self._subscription, self._topic = node, name, topic, topic.topic
+        self._unsubscribe = weakref.finalize(self, topic.leave)
         self._linger = Linger()
-        self._pages = Pages(node._started(), subscription.feed)
-        self._start = subscription.start
+        self._pages = Pages(node._started(), topic.feed)
+        self._start = topic.start
         self._last_place = 0
         self._replays = Replays()
         self._missed = 0
