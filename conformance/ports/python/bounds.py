@@ -38,7 +38,7 @@ ABSENT = {
     "recalling a message": ["recall interval"],
     "the directory": ["keeper pause", "keeper wait"],
     "groups": ["here interval", "hub wait", "post offer delay", "refused post pause"],
-    "topics": ["mesh renewal", "peer limit", "graft wait"],
+    "topics": ["mesh renewal", "peer limit", "graft wait", "topic gap wait", "replay wait"],
     "carriers": [
         "opening pause",
         "longest opening pause",
