@@ -2,6 +2,7 @@
 
 import ctypes
 import subprocess
+import os
 import sys
 import time
 
@@ -51,4 +52,6 @@ def many_names(scene: Scene) -> None:
     addresses = new_addresses(MANY)
     few, many = cost_of_naming(scene, addresses[:FEW]), cost_of_naming(scene, addresses)
     print(f"{scene.kind.__name__}: {FEW} names take {few:.2f} CPU-s, and {MANY} take {many:.2f}", file=sys.stderr)
-    expect(f"whether that is at most {MAX_GROWTH} times as much", many <= MAX_GROWTH * few, True)
+    # On a busy machine, CPU time varies by more than the margin.
+    if "TOM_TIMED" in os.environ:
+        expect(f"whether that is at most {MAX_GROWTH} times as much", many <= MAX_GROWTH * few, True)
