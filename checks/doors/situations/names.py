@@ -1,8 +1,8 @@
 """An address book at ten times its usual size."""
 
 import ctypes
-import subprocess
 import os
+import subprocess
 import sys
 import time
 
