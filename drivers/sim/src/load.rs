@@ -13,7 +13,7 @@ use crate::scenario::model::{Latency, Pattern, SuiteKind};
 use crate::scenario::vary::{self, Setting};
 use crate::scenario::{
     CarrierEntry, EngineOptions, Event, Files, Fleet, HuntOptions, HybridOptions, NodeEntry,
-    PathEntry, Plan, Scenario, ScenarioError, Schedule, SessionsEntry, decode, expand,
+    PathEntry, Plan, Scenario, ScenarioError, Schedule, SessionsEntry, decode,
 };
 use crate::world::{Restores, Setup};
 
@@ -175,7 +175,7 @@ impl Loaded {
     /// Draws the schedule of a seed, and checks it.
     pub(crate) fn prepare(&self, seed: u64) -> Result<Run, ScenarioError> {
         let plan = self.plan_for(seed);
-        let schedule = expand(&plan.scenario, seed, &self.files)?;
+        let schedule = plan.expand(seed, &self.files)?;
         let settings: Vec<_> = self
             .settings
             .iter()

@@ -30,6 +30,10 @@ const MESSAGES: &[&str] = &[
     "deliveries",
     "direct",
     "hybrid",
+    "recipient_was_online",
+    "first_contact",
+    "attempts",
+    "key_wait_s",
 ];
 const NODES: &[&str] = &[
     "scenario",
@@ -199,7 +203,11 @@ fn accepted_row(sim: &Sim, told: &Told) -> Vec<Value> {
         Fate::Lost => "expired",
         Fate::UnderWay => "under_way",
     };
-    let entry = told.delivered.and(sim.ledger.entry(told.number));
+    let entry = sim.ledger.entry(told.number);
+    let online_until = |at| sim.host(told.from).uptime.between(told.accepted, at);
+    let key_wait = entry
+        .and_then(|entry| entry.key_wait_ended)
+        .map(online_until);
     let mut row = vec![json!(told.number)];
     row.extend(as_written(
         sim,
@@ -215,7 +223,11 @@ fn accepted_row(sim: &Sim, told: &Told) -> Vec<Value> {
         json!(seconds(sim.recipient_online(told))),
         json!(told.deliveries),
         json!(told.delivered.map(|_| told.direct)),
-        json!(entry.map(|entry| !entry.is_classical)),
+        json!(told.delivered.and(entry).map(|entry| !entry.is_classical)),
+        json!(sim.was_recipient_online(told)),
+        json!(entry.map(|entry| entry.is_first_contact)),
+        json!(entry.and_then(|entry| entry.attempts)),
+        json!(key_wait.map(seconds)),
     ]);
     row
 }

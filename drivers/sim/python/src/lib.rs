@@ -12,7 +12,7 @@ use pyo3::prelude::*;
 use tom_sim::load::{self, Loaded};
 use tom_sim::run::{QueueKind, suite_name};
 use tom_sim::scenario::model::Assert;
-use tom_sim::scenario::{self, ScenarioError as Wrong, Schedule};
+use tom_sim::scenario::{ScenarioError as Wrong, Schedule};
 
 import_exception!(tom_sim._errors, ScenarioError);
 
@@ -108,7 +108,7 @@ fn explain(
         name,
     }
     .load(py)?;
-    py.detach(|| scenario::explain(&loaded.scenario, seed, &loaded.files, all))
+    py.detach(|| loaded.plan().explain(seed, &loaded.files, all))
         .map_err(raised)
 }
 
@@ -134,7 +134,7 @@ fn expand(
     .load(py)?;
     py.detach(|| {
         let scenario = &loaded.scenario;
-        let drawn: Schedule = scenario::expand(scenario, seed, &loaded.files)?;
+        let drawn: Schedule = loaded.plan().expand(seed, &loaded.files)?;
         let all = scenario.profiles();
         let class = |at: &u16| {
             all.get(usize::from(*at))

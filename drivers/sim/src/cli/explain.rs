@@ -22,7 +22,7 @@ pub(super) struct Args {
 pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     let loaded = args.overrides.only_variant(&args.scenario)?;
     let plan = loaded.plan_for(args.seed);
-    let text = crate::scenario::explain(&plan.scenario, args.seed, &loaded.files, args.all)?;
+    let text = plan.explain(args.seed, &loaded.files, args.all)?;
     let text = text + &plan.own_tables();
     say::line(text.trim_end());
     match loaded.prepare(args.seed) {

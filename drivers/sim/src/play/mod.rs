@@ -17,6 +17,7 @@ mod effects;
 mod faults;
 mod figures;
 mod files;
+mod friends;
 mod group;
 mod judges;
 mod machines;
@@ -224,6 +225,7 @@ impl Player {
             Action::RevokePublisher { node } => self.publishers.revoke(scene!(self), node)?,
             Action::Join { node, inviter } => self.sim.join(node, inviter)?,
             Action::JoinAll { over } => self.join_all(over),
+            Action::MeetFriends { over } => self.meet_friends(over)?,
             Action::ExpectLink { node, peer } => {
                 scene!(self).ensure_linked(node, peer)?;
                 scene!(self).ensure_linked(peer, node)?;

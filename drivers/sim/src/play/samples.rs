@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use crate::check::quantile;
 use crate::play::files::Files;
+use crate::play::machines::profile_of;
 use crate::play::scene::Scene;
 use crate::scenario::Scenario;
+use crate::scenario::model::Size;
 use crate::scenario::names::{CLASS_RATE, FILE_SHARE, sampled};
 use crate::sim::Sim;
 use crate::time::{Span, Time};
@@ -124,6 +126,33 @@ impl Samples {
         let warm = Time(scene.scenario().scenario.warmup.0);
         for (sent, _) in self.node_traffic(scene) {
             self.begin("node_traffic", warm, sent);
+        }
+        if !scene.run.plan.sessions.is_empty() {
+            self.sample_by_kind(scene, warm);
+        }
+    }
+
+    /// Where nodes come and go, one figure for all would say little.
+    fn sample_by_kind(&mut self, scene: &Scene<'_>, warm: Time) {
+        let size = |node| profile_of(scene.run, node).size;
+        for (told, entry) in scene.sim.ledger.all() {
+            let series = match scene.sim.was_recipient_online(told) {
+                true if entry.is_first_contact => "stranger_wait",
+                true => "known_wait",
+                false if size(told.to) == Size::Phone => "phone_wait",
+                false => "computer_wait",
+            };
+            if let Some(wait) = scene.sim.online_wait(told) {
+                self.begin(series, told.accepted, wait.0 as f64 / 1e9);
+            }
+        }
+        for node in 0..scene.sim.node_count() {
+            let bytes = scene.sim.host(node).bytes_sent as f64;
+            if size(node) == Size::Phone {
+                self.begin("phone_bytes", warm, bytes);
+            } else if size(node) == Size::Desktop {
+                self.begin("computer_bytes", warm, bytes);
+            }
         }
     }
 

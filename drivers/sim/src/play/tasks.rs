@@ -26,6 +26,9 @@ pub(super) enum Task {
     Session(Box<Session>),
     ListSeeds,
     Prepare(u32),
+    /// Each with the friend.
+    TakeInvite(u32),
+    Name(u32),
     EndWarmUp,
     WeighDisks,
     Find(u32),
@@ -163,6 +166,11 @@ impl Player {
                 let prepare = request::Prepare::new(self.address(peer));
                 let _may_be_down = self.ask(node, prepare, Asked::Perhaps);
             }
+            Task::TakeInvite(_) | Task::Name(_) if !self.sim.runs(node) => {
+                *self.skipped.entry("meet-friends").or_default() += 1;
+            }
+            Task::TakeInvite(inviter) => self.take_invite(node, inviter)?,
+            Task::Name(friend) => self.name(node, friend)?,
             Task::EndWarmUp => {
                 self.samples.end_warm_up(&self.sim);
                 self.begin_sessions();

@@ -482,6 +482,12 @@ pub enum Action {
         #[serde(default)]
         behind: bool,
     },
+    /// Of each two friends in the traffic, one takes the other's invite, and each gives the other a name.
+    #[non_exhaustive]
+    MeetFriends {
+        /// The period over which the meetings are spread.
+        over: Span,
+    },
 }
 
 /// How a node's settings differ from those of its profile.

@@ -10,7 +10,7 @@ use super::error::{Bad, ScenarioError};
 use super::files::Files;
 use super::graph::{choose, links, shuffle};
 use super::model::{Adversary, Nat, Pick, Profile, Scenario, Shape, Transport};
-use super::{Origin, Overlaps, churn, fault, traffic};
+use super::{Origin, Overlaps, Plan, SessionsEntry, churn, fault, traffic};
 use crate::draw::{Chance, Stream};
 use crate::time::{Span, Time};
 
@@ -38,6 +38,7 @@ pub(super) struct Draft<'a> {
     pub(super) links: &'a [(u32, u32)],
     /// The profile of each node.
     pub(super) kinds: Vec<&'a Profile>,
+    pub(super) sessions: &'a [SessionsEntry],
     /// How many links each node has.
     degrees: Vec<u32>,
     /// So far, in the order of generators.
@@ -57,6 +58,25 @@ pub(super) struct Draft<'a> {
 /// # Errors
 /// A data file cannot be read, or there are too many events.
 pub fn expand(scenario: &Scenario, seed: u64, files: &Files) -> Result<Schedule, ScenarioError> {
+    expand_with(scenario, &[], seed, files)
+}
+
+impl Plan {
+    /// Like [`expand()`], with what the plan's own tables change.
+    ///
+    /// # Errors
+    /// A data file cannot be read, or there are too many events.
+    pub fn expand(&self, seed: u64, files: &Files) -> Result<Schedule, ScenarioError> {
+        expand_with(&self.scenario, &self.sessions, seed, files)
+    }
+}
+
+fn expand_with(
+    scenario: &Scenario,
+    sessions: &[SessionsEntry],
+    seed: u64,
+    files: &Files,
+) -> Result<Schedule, ScenarioError> {
     let nodes = scenario.topology.nodes;
     let links = links(
         &scenario.topology.shape,
@@ -93,6 +113,7 @@ pub fn expand(scenario: &Scenario, seed: u64, files: &Files) -> Result<Schedule,
         files,
         links: &links,
         kinds,
+        sessions,
         degrees,
         externals: Vec::new(),
         origin: 0,

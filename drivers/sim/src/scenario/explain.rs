@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use super::Plan;
 use super::error::ScenarioError;
 use super::expand::{Schedule, expand};
 use super::files::Files;
@@ -23,13 +24,36 @@ pub fn explain(
     files: &Files,
     all: bool,
 ) -> Result<String, ScenarioError> {
-    let schedule = expand(scenario, seed, files)?;
+    Ok(describe(
+        scenario,
+        seed,
+        &expand(scenario, seed, files)?,
+        all,
+    ))
+}
+
+impl Plan {
+    /// Like [`explain()`], with the plan's own schedule.
+    ///
+    /// # Errors
+    /// A data file it names cannot be read.
+    pub fn explain(&self, seed: u64, files: &Files, all: bool) -> Result<String, ScenarioError> {
+        Ok(describe(
+            &self.scenario,
+            seed,
+            &self.expand(seed, files)?,
+            all,
+        ))
+    }
+}
+
+fn describe(scenario: &Scenario, seed: u64, schedule: &Schedule, all: bool) -> String {
     let mut out = scenario.to_toml();
     let _ = writeln!(out, "\n# What seed {seed} makes of it");
-    nodes(&mut out, scenario, &schedule);
+    nodes(&mut out, scenario, schedule);
     dists(&mut out, scenario);
-    externals(&mut out, &schedule, all);
-    Ok(out)
+    externals(&mut out, schedule, all);
+    out
 }
 
 fn nodes(out: &mut String, scenario: &Scenario, schedule: &Schedule) {

@@ -416,9 +416,15 @@ pub(crate) fn is_open_metric(name: &str) -> bool {
 /// The share of its path's capacity that a file gets.
 pub(crate) const FILE_SHARE: &str = "file_share";
 /// What the applications of whole engines measure. A metric is one of these, a dot, and a statistic.
-const SERIES: [(&str, Measure); 22] = [
+const SERIES: [(&str, Measure); 28] = [
     ("classical", Measure::Ratio),
     ("online_wait", Measure::Seconds),
+    ("known_wait", Measure::Seconds),
+    ("stranger_wait", Measure::Seconds),
+    ("phone_wait", Measure::Seconds),
+    ("computer_wait", Measure::Seconds),
+    ("phone_bytes", Measure::Number),
+    ("computer_bytes", Measure::Number),
     ("node_traffic", Measure::Number),
     ("stored", Measure::Number),
     ("stored_growth", Measure::Number),

@@ -111,6 +111,7 @@ impl<'a> Source<'a> {
             let given = Drawn::VARIANTS.iter().filter(|part| !lacks(part.key()));
             hunt.given.get_or_insert_with(|| given.copied().collect());
         }
+        self.complete_profiles(&mut plan.scenario);
         if plan.scenario.runs_native_nodes() {
             self.default_to_native_nodes(&mut plan);
         }
@@ -131,6 +132,33 @@ impl<'a> Source<'a> {
         }
         valid::plan::check(&plan).map_err(|(path, bad)| self.error(&path, bad))?;
         Ok(plan)
+    }
+
+    /// A profile inherits each key of `bandwidth` and `clock` that it does not set.
+    fn complete_profiles(&self, scenario: &mut Scenario) {
+        fn inherit<T>(is_lacking: bool, own: &mut T, general: T) {
+            if is_lacking {
+                *own = general;
+            }
+        }
+        let (bandwidth, clock) = (scenario.topology.bandwidth, scenario.topology.clock);
+        for (index, profile) in scenario.profile.iter_mut().enumerate() {
+            let lacks = |key: &str| self.get(&format!("profile[{index}].{key}")).is_err();
+            if let Some(own) = &mut profile.bandwidth {
+                inherit(lacks("bandwidth.up"), &mut own.up, bandwidth.up);
+                inherit(lacks("bandwidth.down"), &mut own.down, bandwidth.down);
+                inherit(lacks("bandwidth.queue"), &mut own.queue, bandwidth.queue);
+            }
+            if let Some(own) = &mut profile.clock {
+                inherit(lacks("clock.offset"), &mut own.offset_ms, clock.offset_ms);
+                inherit(
+                    lacks("clock.drift_ppm"),
+                    &mut own.drift_ppm,
+                    clock.drift_ppm,
+                );
+                inherit(lacks("clock.without"), &mut own.without, clock.without);
+            }
+        }
     }
 
     fn default_to_native_nodes(&self, plan: &mut Plan) {

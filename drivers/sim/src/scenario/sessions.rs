@@ -23,4 +23,11 @@ pub(crate) struct SessionsEntry {
     /// The chance that it returns at another address.
     #[serde(default)]
     pub(crate) moves: Chance,
+    /// How many times the rate of `uniform` and `friends` traffic it writes.
+    #[serde(default = "once")]
+    pub(crate) writes: f64,
+}
+
+const fn once() -> f64 {
+    1.0
 }

@@ -22,15 +22,52 @@ struct Writer<'a> {
     number: u16,
     from: Time,
     until: Time,
+    eagerness: &'a Eagerness,
+}
+
+/// How much more some nodes write than others. Messages are drawn at the highest rate, and then thinned out.
+struct Eagerness {
+    /// Each node's factor.
+    factors: Vec<f64>,
+    highest: f64,
+}
+
+impl Eagerness {
+    fn of(draft: &Draft<'_>) -> Self {
+        let factor = |class: &String| {
+            let entry = draft.sessions.iter().find(|it| it.classes.contains(class));
+            entry.map_or(1.0, |entry| entry.writes)
+        };
+        let factors = Vec::from_iter(draft.kinds.iter().map(|kind| factor(&kind.class)));
+        let highest = factors.iter().copied().fold(1.0, f64::max);
+        Self { factors, highest }
+    }
+
+    /// Draws nothing if all nodes are alike, so that such a scenario keeps its messages.
+    fn writes(&self, node: u32, stream: &mut Stream) -> bool {
+        let factor = self.factors[node as usize];
+        factor >= self.highest || stream.unit() * self.highest < factor
+    }
+}
+
+/// The pairs of `friends` traffic. They are the same in every entry, so added traffic goes to the same nodes.
+pub(crate) fn friendships(seed: u64, nodes: u32, each: u32) -> Vec<(u32, u32)> {
+    regular(
+        nodes,
+        each,
+        &mut Stream::new(seed, &format!("friends {each}")),
+    )
 }
 
 pub(super) fn draw(draft: &mut Draft<'_>) -> Result<(), ScenarioError> {
+    let eagerness = Eagerness::of(draft);
     for (number, entry) in (0_u16..).zip(&draft.scenario.traffic) {
         let writer = Writer {
             entry,
             number,
             from: Time(entry.from.0),
             until: entry.until.map_or(draft.end, |s| Time(s.0)).min(draft.end),
+            eagerness: &eagerness,
         };
         let mut stream = draft.stream("traffic", usize::from(number));
         writer.draw(draft, &mut stream)?;
@@ -71,12 +108,15 @@ impl Writer<'_> {
     fn draw(&self, draft: &mut Draft<'_>, stream: &mut Stream) -> Result<(), ScenarioError> {
         let nodes = draft.scenario.topology.nodes;
         let spell = (self.from, self.until);
+        let rate_of_all =
+            |per_hour: &f64| per_hour * self.eagerness.highest * f64::from(nodes) / 3_600.0;
         match &self.entry.pattern {
             Pattern::Uniform { per_hour } => {
-                let rate = per_hour * f64::from(nodes) / 3_600.0;
-                for at in draft.poisson(rate, spell, stream) {
+                for at in draft.poisson(rate_of_all(per_hour), spell, stream) {
                     let (a, b) = two(nodes, stream);
-                    self.send(draft, at, a, b, stream);
+                    if self.eagerness.writes(a, stream) {
+                        self.send(draft, at, a, b, stream);
+                    }
                 }
             }
             Pattern::Conversations { pairs, per_hour } => {
@@ -89,10 +129,8 @@ impl Writer<'_> {
                 }
             }
             Pattern::Friends { each, per_hour } => {
-                // Friends are the same in every entry, so added traffic goes to the same nodes.
-                let friends = regular(nodes, *each, &mut draft.stream("friends", *each as usize));
-                let rate = per_hour * f64::from(nodes) / 3_600.0;
-                for at in draft.poisson(rate, spell, stream) {
+                let friends = friendships(draft.seed, nodes, *each);
+                for at in draft.poisson(rate_of_all(per_hour), spell, stream) {
                     let end = stream.below(friends.len() as u64 * 2);
                     let Some(&(a, b)) = friends.get((end / 2) as usize) else {
                         break;
@@ -102,7 +140,9 @@ impl Writer<'_> {
                     } else {
                         (b, a)
                     };
-                    self.send(draft, at, a, b, stream);
+                    if self.eagerness.writes(a, stream) {
+                        self.send(draft, at, a, b, stream);
+                    }
                 }
             }
             Pattern::Broadcast { source, per_hour } => {

@@ -181,8 +181,30 @@ impl<'a> Driver<'a> {
     /// Carries out all that an engine wants, and sets its timer.
     pub(super) fn drain(&mut self) {
         self.drain_without_carriers();
+        self.watch_key_waits();
         if self.world.names_envelopes || self.host.shares_state() {
             self.effects.push(Effect::Drained);
+        }
+    }
+
+    /// No event tells that a wait for a key has ended. A message that is not in the core's outbox gets no figure.
+    pub(super) fn watch_key_waits(&mut self) {
+        let host = &mut *self.host;
+        let Some(engine) = host
+            .engine
+            .as_mut()
+            .filter(|_| !host.awaiting_key.is_empty())
+        else {
+            return;
+        };
+        let watched = std::mem::take(&mut host.awaiting_key);
+        for message in engine.core().unsettled() {
+            let name = message.id.reference();
+            match watched.get(&name) {
+                Some(&number) if message.awaits_key => _ = host.awaiting_key.insert(name, number),
+                Some(&number) => self.effects.push(Effect::KeyWaitEnded(number)),
+                None => {}
+            }
         }
     }
 

@@ -39,6 +39,8 @@ pub(super) enum Effect {
     Stored([u8; 16]),
     /// Holders keep an envelope of this message under this key.
     Deposit(StoreKey, Reference),
+    /// The message with this number does not wait for a pair key any more.
+    KeyWaitEnded(u32),
     ClockError(Span),
     Violation(Invariant, String),
     /// The engine has no more outputs, so it is the turn of its carriers and its adversary.
@@ -93,6 +95,7 @@ impl Sim {
             Effect::Heard(heard) => self.take_heard(node, heard),
             Effect::Stored(id) => self.ledger.note_stored(self.now, node, id),
             Effect::Deposit(key, message) => self.note_deposit(node, key, message),
+            Effect::KeyWaitEnded(number) => self.ledger.end_key_wait(self.now, number),
             Effect::ClockError(error) => {
                 self.ledger.clock_error = self.ledger.clock_error.max(error)
             }

@@ -5,6 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
 use tom_core::time::Instant;
+use tom_core::wire::Reference;
 use tom_engine::api::RequestId;
 use tom_engine::{Engine, Setup};
 
@@ -118,6 +119,8 @@ pub(crate) struct Host {
     pub(super) heard: Shared<Vec<Heard>>,
     /// Who has sent it, and when.
     pub(super) last_packet: Option<(u32, Time)>,
+    /// Its messages that may wait for a pair key, each with its number.
+    pub(super) awaiting_key: BTreeMap<Reference, u32>,
     pub(crate) uptime: Uptime,
     pub(crate) packets_sent: u64,
     /// With IP and UDP headers, as are those received.
@@ -150,6 +153,7 @@ impl Host {
             ran_until: Time::ZERO,
             heard: Shared::default(),
             last_packet: None,
+            awaiting_key: BTreeMap::new(),
             uptime: Uptime::default(),
             packets_sent: 0,
             bytes_sent: 0,

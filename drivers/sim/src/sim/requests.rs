@@ -80,6 +80,12 @@ impl Sim {
             && let Ok(Reply::Submitted(submitted)) = &result
         {
             self.enter_message(draft, stand_in_for(submitted.id.0));
+            self.drive(node, |driver| driver.watch_key_waits());
+        }
+        if let Ok(Reply::Joining(joining)) = &result
+            && let Some(inviter) = self.node_at(joining.address)
+        {
+            self.ledger.note_met(node, inviter);
         }
         if result.is_ok() {
             self.tap.count("request", name, 1);
@@ -246,6 +252,9 @@ impl Sim {
         if self.world.foreign == Some(to) {
             self.ledger.truth.safe(number, self.now);
         }
+        self.host_mut(from)
+            .awaiting_key
+            .insert(id.reference(), number);
         self.note(from, fact);
     }
 }

@@ -60,6 +60,12 @@ impl Sim {
         uptime.between(told.accepted, told.ends.min(self.now))
     }
 
+    /// Whether it was online when the message was sent.
+    pub(crate) fn was_recipient_online(&self, told: &Told) -> bool {
+        let uptime = &self.host(told.to).uptime;
+        uptime.between(told.accepted, told.accepted.plus(Span(1))) > Span::ZERO
+    }
+
     /// How long it was online until it had the message.
     pub(crate) fn online_wait(&self, told: &Told) -> Option<Span> {
         Some(

@@ -223,6 +223,7 @@ fn sessions(plan: &Plan, index: usize) -> Check {
             "name it in one table",
         )?;
     }
+    in_range(key("writes"), entry.writes, 0.0..=1_000.0)?;
     super::dist(&key("up"), &entry.up_s, true)?;
     super::dist(&key("down"), &entry.down_s, true)
 }
@@ -404,6 +405,7 @@ fn action(scenario: &Scenario, path: &str, action: Action) -> Check {
         | Action::ExpectGroup {}
         | Action::Subscribe { .. }
         | Action::JoinAll { .. }
+        | Action::MeetFriends { .. }
         | Action::OpenPort { .. }
         | Action::Block { .. }
         | Action::Unblock { .. }

@@ -92,6 +92,12 @@ pub(crate) struct Entry {
     /// When its recipient's core first took it. It may then wait for an earlier one. Spec ORD-3.
     pub(crate) admitted: Option<Time>,
     pub(crate) is_classical: bool,
+    /// Its two ends had not met when it was sent.
+    pub(crate) is_first_contact: bool,
+    /// How often its sender had transmitted it when the proof came.
+    pub(crate) attempts: Option<u32>,
+    /// When it was first seen not to wait for a pair key.
+    pub(crate) key_wait_ended: Option<Time>,
     /// It was first handed over after a later one of its sender to the same port, and not called late.
     pub(crate) is_out_of_order: bool,
 }
@@ -104,6 +110,8 @@ pub(crate) struct Ledger {
     ids: BTreeMap<u32, DeliveryId>,
     /// The highest number that was handed over, by sender, recipient and port.
     newest: BTreeMap<(u32, u32, Port), u32>,
+    /// The pairs of which one has taken the other's invite, or has had a message from the other. The lower comes first.
+    met: BTreeSet<(u32, u32)>,
     /// Submitted messages whose ids are not known. One stays here if its node stops before it replies.
     pub(super) drafts: BTreeMap<RequestId, Draft>,
     /// By a message's number, the keys of the records in which holders keep its envelopes.
@@ -132,12 +140,26 @@ impl Ledger {
             draft,
             admitted: None,
             is_classical: false,
+            is_first_contact: !self.met.contains(&pair(draft.from, draft.to?)),
+            attempts: None,
+            key_wait_ended: None,
             is_out_of_order: false,
         };
         let id = delivery_id(draft.sender, id);
         self.entries.insert(id.to_bytes(), entry);
         self.ids.insert(number, id);
         self.truth.get(number)
+    }
+
+    pub(super) fn note_met(&mut self, one: u32, other: u32) {
+        self.met.insert(pair(one, other));
+    }
+
+    pub(super) fn end_key_wait(&mut self, now: Time, number: u32) {
+        let id = self.ids.get(&number);
+        if let Some(entry) = id.and_then(|id| self.entries.get_mut(&id.to_bytes())) {
+            entry.key_wait_ended = Some(now);
+        }
     }
 
     pub(crate) const fn next_number(&self) -> u32 {
@@ -277,6 +299,10 @@ pub(super) fn stand_in_for(name: Reference) -> MessageId {
     MessageId(bytes)
 }
 
+fn pair(one: u32, other: u32) -> (u32, u32) {
+    (one.min(other), one.max(other))
+}
+
 fn delivery_id(sender: Handle, id: MessageId) -> DeliveryId {
     let reference = id.reference();
     DeliveryId { sender, reference }
@@ -309,6 +335,7 @@ impl Sim {
             let what = format!("message {number} went classically, and is called hybrid");
             self.check(from, Err((Invariant::NoPlaintext, what)));
         }
+        self.ledger.note_met(from, node);
         let over = self.node_at(message.neighbour).unwrap_or(from);
         self.note(node, Fact::Delivered { number, over });
     }
@@ -320,7 +347,22 @@ impl Sim {
         path.is_some_and(|path| path.protection == Some(Protection::Hybrid))
     }
 
+    fn enter_attempts(&mut self, sender: u32, id: MessageId) {
+        let host = self.host_mut(sender);
+        let name = delivery_id(host.address().handle(), id);
+        let path = host
+            .engine
+            .as_mut()
+            .and_then(|it| it.core().message_path(id));
+        if let Some(entry) = self.ledger.entries.get_mut(&name.to_bytes()) {
+            entry.attempts = entry.attempts.or(path.map(|path| path.sends));
+        }
+    }
+
     pub(super) fn enter_report(&mut self, node: u32, id: MessageId, state: MessageState) {
+        if state == MessageState::Delivered {
+            self.enter_attempts(node, id);
+        }
         let host = self.host(node);
         let id = delivery_id(host.address().handle(), id);
         let sender = (node, host.disk.lost_at);
