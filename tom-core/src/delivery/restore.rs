@@ -93,6 +93,11 @@ impl Messages<'_> {
         };
         self.add_alias(restored.id, restored.reference);
         session.contacts.pin(contact);
+        if cfg!(feature = "heap")
+            && let Some(recipient) = session.contacts.get_mut(contact)
+        {
+            recipient.note_issued(restored.issued);
+        }
         SendQueue::enter(cx, self, &mut session.contacts, idx, None);
         #[cfg(feature = "open")]
         if let Some(mut queue) = SendQueue::of(self, &mut session.contacts, Lane::ordinary(contact))

@@ -8,12 +8,11 @@ use crate::api::DeliveryId;
 use crate::bounded::Idx;
 use crate::crypto::Suite;
 use crate::delivery::{Found, Purpose, RetryCause};
-use crate::flow::Outgoing;
 use crate::identity::Keys;
 use crate::session::{CAN_OWN_DEVICES, ContactRef, Issued};
 use crate::wire::{Class, ContentKind, Reference};
 
-/// The start of the PAD that declines a command. Its id follows.
+/// The start of the PAD that declines a command. Its id follows, and the time of issue of the last one taken.
 const FAIL: &[u8; 4] = b"fail";
 /// The version of a record is stored, and grows by one with each envelope. Its upper half orders the messages.
 const VERSIONS_PER_MESSAGE: u32 = 1 << 16;
@@ -67,15 +66,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Any recipient may turn out to be a device. Spec DEV-28.
     #[inline]
-    pub(super) fn issue(&self, to: ContactRef, purpose: Purpose) -> Option<Issued> {
+    pub(super) fn issue(&mut self, to: ContactRef, purpose: Purpose) -> Option<Issued> {
         let config = self.cx.config;
         if !config.serves_devices() || config.is_device || purpose != Purpose::Application {
             return None;
         }
-        let queue = Outgoing::to(self.session.contacts.get(to)?)?;
-        let unsettled = queue.newest_issued(&self.delivery.outbox);
-        let now = self.cx.clock.unix_millis(self.cx.now)?;
-        Some(Issued::new(now, unsettled.unwrap_or_default()))
+        let latest = self.session.contacts.get_mut(to)?.issued.get_mut()?;
+        *latest = Issued::new(self.cx.clock.unix_millis(self.cx.now)?, *latest);
+        Some(*latest)
     }
 
     /// Drops a command without a proof, and tells its sender to go on with the next.
@@ -87,9 +85,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     pub(super) fn send_decline(&mut self, to: ContactRef, id: Reference) -> Option<()> {
         let sender = self.session.contacts.get(to)?.key;
-        let mut body = [0; FAIL.len() + Reference::LEN];
-        *body.first_chunk_mut()? = *FAIL;
-        *body.last_chunk_mut()? = id.0;
+        let mut body = [0; FAIL.len() + Reference::LEN + size_of::<Issued>()];
+        let (front, last) = body.split_last_chunk_mut()?;
+        *front.first_chunk_mut()? = *FAIL;
+        *front.last_chunk_mut()? = id.0;
+        *last = { self.session.state.last_command.issued }.0.to_le_bytes();
         let notice = Post {
             to: sender,
             kind: ContentKind::Pad,
@@ -109,7 +109,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if !CAN_OWN_DEVICES {
             return None;
         }
-        let id = pad.strip_prefix(FAIL)?;
+        let (id, last) = pad.strip_prefix(FAIL)?.split_last_chunk()?;
+        if cfg!(feature = "heap") {
+            let last = Issued(u32::from_le_bytes(*last));
+            self.session.contacts.get_mut(from)?.note_issued(last);
+        }
         let Found::Live(idx) = self.delivery.find_named(Reference(*id.as_array()?))? else {
             return None;
         };

@@ -10,7 +10,7 @@ use crate::api::ports::LiveQueue;
 use crate::bounded::{Idx, Table, Timers};
 use crate::context::Context;
 use crate::delivery::{self, Message, Purpose};
-use crate::session::{ContactRef, Contacts, Issued};
+use crate::session::{ContactRef, Contacts};
 use crate::time::{Instant, Span};
 use crate::wire::Class;
 use crate::wire::port::Port;
@@ -92,12 +92,6 @@ impl Outgoing {
         core::iter::successors(outbox.get(self.last), |message| {
             outbox.get(message.position.get()?.before)
         })
-    }
-
-    pub(crate) fn newest_issued(&self, outbox: &Table<'_, Message>) -> Option<Issued> {
-        let mut messages = self.newest_first(outbox);
-        let newest = messages.find(|message| message.purpose == Purpose::Application)?;
-        newest.issued.get().copied()
     }
 
     /// The application's messages for one port, newest first.

@@ -4,7 +4,7 @@
 //! The device's own handshake message is the challenge: all that the session carries was sealed after it. The counter
 //! is checked like LoRaWAN's frame counter, and the deadline like Matter's timed interaction.
 
-use super::Session;
+use super::{Contact, Session};
 use crate::config::Settings;
 use crate::time::{Instant, Span};
 use crate::wire::{ContentKind, KIND};
@@ -31,9 +31,9 @@ impl Issued {
     pub(crate) const UNKNOWN: Self = Self(0);
     const RESTORED: u32 = 1;
 
-    pub(crate) fn new(unix_ms: u64, unsettled: Self) -> Self {
+    pub(crate) fn new(unix_ms: u64, latest: Self) -> Self {
         let now = Self((unix_ms.wrapping_mul(4) / 125) as u32 & !Self::RESTORED);
-        now.or_later(unsettled.next())
+        now.or_later(latest.next())
     }
 
     const fn next(self) -> Self {
@@ -56,6 +56,16 @@ impl Issued {
             other
         } else {
             self
+        }
+    }
+}
+
+impl Contact {
+    /// Later commands to it are issued after this time, even if the clock has gone back. Spec DEV-28.
+    #[inline]
+    pub(crate) fn note_issued(&mut self, issued: Issued) {
+        if let Some(latest) = self.issued.get_mut().filter(|_| issued != Issued::UNKNOWN) {
+            *latest = latest.or_later(issued);
         }
     }
 }
@@ -121,7 +131,7 @@ impl Session {
 pub(crate) struct LastCommand {
     sid: [u8; 4],
     n: u32,
-    pub(super) issued: Issued,
+    pub(crate) issued: Issued,
     /// Any other session that began before this may carry earlier ones. In milliseconds, since a device's memory starts
     /// as zeros. An eighth byte would make every node eight bytes larger.
     fresh_from: [u8; 7],
@@ -141,11 +151,12 @@ impl LastCommand {
         self.fresh_from = low;
     }
 
-    /// Checks the owner's content with counter `n`, and returns its length as BYTES, and whether it is a command from
-    /// the owner's records that a later one has overtaken. `None`: it is late, or a later one may have run.
+    /// Checks the owner's content with counter `n`, and returns its length as BYTES, and whether it is a command that
+    /// has to be declined. `None`: it is late, or stale in this session.
     pub(super) fn take(
         &mut self,
         now: Instant,
+        config: &Settings,
         session: &Session,
         n: u32,
         content: &mut [u8],
@@ -166,7 +177,12 @@ impl LastCommand {
         if !is_next || now.since(session.created) >= life {
             return None;
         }
-        if issued == issued.restored() && issued.is_before(self.issued) {
+        let is_overtaken = if { self.issued } == Issued::UNKNOWN {
+            issued == issued.restored() && !config.keeps_records()
+        } else {
+            issued != Issued::UNKNOWN && issued.is_before(self.issued)
+        };
+        if is_overtaken {
             return Some((len, true));
         }
         self.bar_all(now);

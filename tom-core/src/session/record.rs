@@ -36,7 +36,8 @@ const HYBRID: u8 = 1 << 5;
 /// The peer is a device of this node. Spec DEV-25.
 const HAS_DEADLINES: u8 = 1 << 6;
 
-/// This node is a device, and the time of issue of its last command follows the ids. Spec DEV-28.
+/// The time of issue of the last command follows the ids: to the peer if that is a device of this node, and otherwise
+/// to this node. Spec DEV-28.
 const HAS_ISSUED: u8 = 1 << 7;
 
 /// A session read back, before it has a contact.
@@ -71,7 +72,8 @@ impl Sessions<'_> {
         session.awaited = session.awaited.or(Some((version, session.reserving)));
         let peer = self.contacts.get(session.contact)?;
         let created = unix.saturating_sub(session.age(now).as_secs());
-        let delivered = (known, self.state.last_command.issued);
+        let of_peer = peer.issued.get().filter(|_| session.has_deadlines).copied();
+        let delivered = (known, of_peer.unwrap_or(self.state.last_command.issued));
         let len = write(self.sessions.get(idx)?, peer, created, delivered, now, out).ok()?;
         Some((len, version))
     }

@@ -25,8 +25,10 @@ impl Sessions<'_> {
             for id in restored.known.iter().rev() {
                 on_delivered(restored.session.contact.handle, *id);
             }
-            let last = &mut self.state.last_command;
-            last.issued = last.issued.or_later(restored.issued);
+            if !(cfg!(feature = "heap") && restored.session.has_deadlines) {
+                let last = &mut self.state.last_command;
+                last.issued = last.issued.or_later(restored.issued);
+            }
         }
         #[cfg(feature = "records")]
         if let Some(restored) = restored.as_ref().filter(|_| unix.is_none()) {
@@ -40,6 +42,12 @@ impl Sessions<'_> {
             restored.session.aged = restored.session.aged.max(SESSION_LIFE);
         }
         let contact = self.obtain_contact(cx, &restored.peer, restored.chosen)?;
+        if cfg!(feature = "heap")
+            && restored.session.has_deadlines
+            && let Some(device) = self.contacts.get_mut(contact)
+        {
+            device.note_issued(restored.issued);
+        }
         let sid = restored.session.sid;
         // A hardened peer answers a request at once, so no message need leave as a SEAL. Another may take a
         // minute, but the programs of classical nodes count on sessions. Spec HRD-14.

@@ -286,8 +286,11 @@ impl Sessions<'_> {
         if request.wants_ack {
             session.unacked += 1;
         }
-        let persist =
-            config.keeps_records() && n.saturating_add(session.block() / 2) >= session.reserved;
+        // The record has the time of issue, which the clock may be behind after a restart. Spec DEV-28.
+        let is_dated = |issued: &Issued| session.has_deadlines && *issued != Issued::UNKNOWN;
+        let persist = config.keeps_records()
+            && (n.saturating_add(session.block() / 2) >= session.reserved
+                || request.issued.get().is_some_and(is_dated));
         let id = message_id(scratch.get(..len).ok_or(too_long)?).ok_or(too_long)?;
         let sealing = if session.is_hybrid.is_set() {
             Sealing::InHybridSession

@@ -69,8 +69,15 @@ impl Story {
             && (command.payload.ends_with(&[POISON])
                 || command.payload.ends_with(&[BROWN_OUT]) && model.has_flash
                 || runs.iter().any(|run| run.is_repeat));
-        let may_be_missed =
-            command.recalled.is_some() || command.expiry < self.world.now || has_failed_twice;
+        // Its owner has to be told. Spec DEV-28.
+        let is_declined =
+            (self.world.computers[OWNER].expired.get(&command.id)).is_some_and(|starts| {
+                command.is_in_doubt || !model.has_flash && *starts > command.starts
+            });
+        let may_be_missed = command.recalled.is_some()
+            || command.expiry < self.world.now
+            || has_failed_twice
+            || is_declined;
         assert!(proven.is_some() || may_be_missed, "{what} is not proven");
         let recall_ends = command.recalled.map_or(u64::MAX, |at| at + RECALL_TAKES);
         for run in &runs {

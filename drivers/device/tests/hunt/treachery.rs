@@ -7,6 +7,7 @@ use super::world::{OWNER, World};
 use crate::common::{HOUR, MINUTE};
 
 const THREE_DAYS_S: u64 = 72 * HOUR / 1_000;
+const CLOCK_STEP_S: u64 = 100;
 
 impl World {
     fn restart(&mut self, number: usize) {
@@ -57,7 +58,7 @@ impl Story {
         self.put_owner_back(true);
     }
 
-    /// The same, but only the device can tell, from its flash.
+    /// The same, but only the device can tell.
     pub(super) fn owner_from_a_snapshot(&mut self) {
         self.note("the owner starts from a snapshot of its disk");
         self.put_owner_back(false);
@@ -78,6 +79,40 @@ impl Story {
         owner.stop();
         (owner.disk, owner.is_copy) = (copy, is_copy);
         self.world.start(OWNER);
+    }
+
+    /// The owner's clock goes back behind its last command. Then it loses its records too, and so looks to the device
+    /// like a machine that is put back with its memory.
+    pub(super) fn owner_with_an_earlier_clock(&mut self) {
+        self.note("the owner's clock goes back");
+        self.has_misdated = true;
+        let today = self.world.computers[OWNER].epoch;
+        for has_records in [true, false] {
+            self.world.computers[OWNER].epoch = today + CLOCK_STEP_S;
+            self.world.restart(OWNER);
+            self.await_a_command();
+            let owner = &mut self.world.computers[OWNER];
+            owner.epoch = today;
+            if !has_records {
+                owner.disk.clear();
+            }
+            self.world.restart(OWNER);
+            if !has_records {
+                let id = self.command(0, b'.', None);
+                self.commands.last_mut().unwrap().is_in_doubt = true;
+                self.world.run_until(HOUR, |world| {
+                    let owner = &world.computers[OWNER];
+                    owner.expired.contains_key(&id) || owner.proven.contains_key(&id)
+                });
+            }
+            self.await_a_command();
+        }
+        self.world.run(1_000 * CLOCK_STEP_S);
+    }
+
+    fn await_a_command(&mut self) {
+        let id = self.command(0, b'.', None);
+        assert!(self.await_proof(id, 3 * HOUR), "the owner is locked out");
     }
 
     /// The gateway holds a command, and later returns to that moment, perhaps with its clock.
