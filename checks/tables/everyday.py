@@ -8,7 +8,20 @@ from .simulator import Row
 SEEDS = [1, 2, 3]
 # A recipient that is online so many seconds could have had its message.
 MET = 30
-RECIPIENTS = {"online": "#0969da", "a phone that wakes": "#bf3989", "a computer that returns": "#9a6700"}
+RECIPIENTS = {
+    "online and met before": "#0969da",
+    "an online stranger": "#1a7f37",
+    "a phone that wakes": "#bf3989",
+    "a computer that returns": "#9a6700",
+}
+# Kinds of node, each with how the names of its classes begin.
+SENDERS = {
+    "phone": ("phone",),
+    "computer": ("home", "public"),
+    "computer behind a NAT": ("home",),
+    "public computer": ("public",),
+    "seed": ("server",),
+}
 WIDTH, HEIGHT = 640, 300
 LEFT, RIGHT, TOP, BOTTOM = 56, 620, 36, 256
 # The powers of ten of the plot's seconds.
@@ -16,9 +29,9 @@ DECADES = range(-2, 3)
 
 
 def kind_of_recipient(message: Row) -> str:
-    online, phone, computer = RECIPIENTS
-    if math.isclose(float(message["online_wait_s"]), float(message["delivery_s"])):
-        return online
+    known, stranger, phone, computer = RECIPIENTS
+    if message["recipient_was_online"] == "true":
+        return stranger if message["first_contact"] == "true" else known
     return phone if message["recipient_class"].startswith("phone") else computer
 
 
@@ -39,7 +52,7 @@ def quantile(ordered: list[float], share: float) -> float:
     return ordered[max(math.ceil(len(ordered) * share) - 1, 0)]
 
 
-def median_bytes_sent(nodes: list[Row], prefix: str) -> float:
+def median_bytes_sent(nodes: list[Row], prefix: tuple[str, ...]) -> float:
     return statistics.median(int(node["bytes_sent"]) for node in nodes if node["class"].startswith(prefix))
 
 
@@ -70,6 +83,6 @@ def plot(messages: list[Row]) -> str:
         shares = [step / 200 for step in range(201)]
         points = " ".join(f"{x_of(quantile(seconds, share)):.1f},{y_of(share):.1f}" for share in shares)
         parts.append(f'<polyline points="{points}" fill="none" stroke="{RECIPIENTS[kind]}" stroke-width="2"/>')
-        parts.append(text(RIGHT - 8, BOTTOM - 44 + 16 * place, f"recipient: {kind}", "end", RECIPIENTS[kind]))
+        parts.append(text(RIGHT - 8, BOTTOM - 60 + 16 * place, f"recipient: {kind}", "end", RECIPIENTS[kind]))
     head = f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {HEIGHT}" width="{WIDTH}" font-family="sans-serif" font-size="12">'
     return "\n".join([head, *parts, "</svg>\n"])

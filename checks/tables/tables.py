@@ -66,16 +66,19 @@ def everyday(simulator: Simulator) -> Table:
         arrived = [message for message in met if message["delivery_s"]]
         cells = {
             "messages": whole(len(messages)),
+            "written on phones": percent(sum(message["sender_class"].startswith("phone") for message in messages) / len(messages)),
             "whose recipient had 30 s online": whole(len(met)),
             "of those, not delivered": whole(len(met) - len(arrived)),
             "of those, delivered": f"{100 * len(arrived) / len(met):.2f} %",
             "of the delivered, hybrid": percent(sum(message["hybrid"] == "true" for message in arrived) / len(arrived)),
         }
-        for kind, waits in life.waits(messages).items():
+        by_kind = life.waits(messages)
+        known, stranger, *_ = by_kind.values()
+        for kind, waits in {"online": sorted(known + stranger), **by_kind}.items():
             cells[f"wait, {kind}: median, s"] = hundredths(life.quantile(waits, 0.5))
-            cells[f"wait, {kind}: P99, s"] = tenths(life.quantile(waits, 0.99))
-        for kind, prefix in [("phone", "phone"), ("computer behind a NAT", "home"), ("public computer", "public"), ("seed", "server")]:
-            cells[f"sent by the median {kind}, MB"] = tenths(life.median_bytes_sent(nodes, prefix) / 1e6)
+            cells[f"wait, {kind}: P99, s"] = hundredths(life.quantile(waits, 0.99))
+        for kind, prefix in life.SENDERS.items():
+            cells[f"sent by the median {kind}, MB"] = hundredths(life.median_bytes_sent(nodes, prefix) / 1e6)
         return cells
 
     columns = [column(seeds) for seeds in [*([seed] for seed in life.SEEDS), life.SEEDS]]

@@ -2,6 +2,7 @@
 
 use tom_sim::load::Loaded;
 use tom_sim::run::{Outcome, QueueKind};
+use tom_sim::scenario::Deed;
 use tom_sim::sim::Sim;
 use tom_sim::time::Span;
 
@@ -163,4 +164,51 @@ fn a_fault_that_does_nothing_or_less_than_it_says_gives_a_warning() {
             assert_eq!(said.contains("warning"), value == idle, "{table}: {said}");
         }
     }
+}
+
+#[test]
+fn a_profile_inherits_each_key_that_it_does_not_set() {
+    let profile = |keys: &str| {
+        let tables = format!(
+            "topology.bandwidth = {{ up = '1Mbit/s', down = '2Mbit/s', queue = '8KiB' }}
+            topology.clock = {{ offset = '3s', drift_ppm = 40, without = '10%' }}
+            profile = [{{ {keys} }}]"
+        );
+        loaded(&tables).scenario.profile[0].clone()
+    };
+    assert_eq!(
+        profile("bandwidth = { up = 'unlimited' }, clock = { drift_ppm = 0 }"),
+        profile(
+            "bandwidth = { up = 'unlimited', down = '2Mbit/s', queue = '8KiB' }, \
+            clock = { offset = '3s', drift_ppm = 0, without = '10%' }"
+        )
+    );
+    let own = profile("bandwidth = { down = 'unlimited' }").bandwidth;
+    assert_eq!(own.map(|it| (it.up, it.down)), Some((1_000_000, 0)));
+}
+
+#[test]
+fn a_phone_writes_twenty_times_as_often_and_a_tenth_goes_to_strangers() {
+    let loaded = Loaded::new("scenarios/everyday.toml".as_ref(), None).unwrap();
+    let schedule = loaded.plan().expand(1, &loaded.files).unwrap();
+    let is_phone = |node: u32| {
+        let profile = &loaded.scenario.profile[usize::from(schedule.profiles[node as usize])];
+        profile.class.starts_with("phone")
+    };
+    let (mut by_phones, mut by_others, mut to_strangers) = (0.0, 0.0, 0.0);
+    for external in &schedule.externals {
+        if let Deed::Send { from, traffic, .. } = external.deed {
+            *(if is_phone(from) {
+                &mut by_phones
+            } else {
+                &mut by_others
+            }) += 1.0;
+            to_strangers += f64::from(traffic);
+        }
+    }
+    let phones = (0..300).filter(|node| is_phone(*node)).count() as f64;
+    let factor = (by_phones / phones) / (by_others / (300.0 - phones));
+    assert!((19.0..21.0).contains(&factor), "{factor}");
+    let share = to_strangers / (by_phones + by_others);
+    assert!((0.09..0.11).contains(&share), "{share}");
 }

@@ -45,11 +45,60 @@ fn the_rows_say_what_happened_to_each_message_and_node() {
     let seconds = |name: &str| message[name].parse::<f64>().unwrap();
     assert!((seconds("delivery_s") - seconds("online_wait_s") - 50.0).abs() < 1e-6);
     assert_eq!(seconds("recipient_online_s"), 90.0);
+    assert_eq!(message["recipient_was_online"], "false");
 
     let nodes = rows(&folder.read("t/nodes.csv"));
     let column = |name: &str| Vec::from_iter(nodes.iter().map(|node| node[name].clone()));
     assert_eq!(column("online_s"), ["180.0", "180.0", "120.0", "180.0"]);
     assert_eq!(column("messages_received"), ["0", "0", "1", "0"]);
+}
+
+fn messages_of(tables: &str) -> Vec<BTreeMap<String, String>> {
+    let head = "scenario = { schema = 3, name = 'a', duration = '4min', warmup = '1min' }";
+    let folder = Folder::with(&format!("{head}\n{tables}"));
+    folder.expect(0, "run a.toml --tables t");
+    rows(&folder.read("t/messages.csv"))
+}
+
+#[test]
+fn the_rows_tell_first_contacts_attempts_and_the_wait_for_a_key() {
+    let messages = messages_of(
+        "topology = { nodes = 4, latency = '20ms', dial_within = '1s' }
+        event = [
+          { at = '60s', kind = 'send', from = 3, to = 2 },
+          { at = '70s', kind = 'weather', chance = '100%', lasts = '100ms' },
+          { at = '70s', kind = 'send', from = 2, to = 3 },
+        ]",
+    );
+    let column = |name: &str| Vec::from_iter(messages.iter().map(|row| row[name].as_str()));
+    assert_eq!(column("recipient_was_online"), ["true", "true"]);
+    assert_eq!(column("first_contact"), ["true", "false"]);
+    assert_eq!(column("attempts"), ["1", "2"]);
+    let waits = Vec::from_iter(
+        column("key_wait_s")
+            .iter()
+            .map(|it| it.parse::<f64>().unwrap()),
+    );
+    assert!(
+        (0.04..0.2).contains(&waits[0]) && waits[1] == 0.0,
+        "{waits:?}"
+    );
+}
+
+#[test]
+fn friends_that_have_met_by_invites_have_their_keys() {
+    let friends = "topology = { nodes = 8, dial_within = '1s' }
+        traffic = [{ kind = 'friends', each = 3, per_hour = 60, from = '1min' }]";
+    let firsts_and_waits = |event: &str| {
+        let messages = messages_of(&format!("{friends}\n{event}"));
+        let firsts = messages.iter().filter(|row| row["first_contact"] == "true");
+        let waits = messages.iter().filter(|row| row["key_wait_s"] != "0.0");
+        (firsts.count(), waits.count())
+    };
+    let (firsts, waits) = firsts_and_waits("");
+    assert!(firsts >= 6 && waits >= 6, "{firsts}, {waits}");
+    let meeting = "event = [{ at = '20s', kind = 'meet-friends', over = '10s' }]";
+    assert_eq!(firsts_and_waits(meeting), (0, 0));
 }
 
 #[test]
