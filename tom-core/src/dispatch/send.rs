@@ -111,15 +111,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .session
             .obtain_contact(&mut self.cx, &post.to, chosen)?;
 
-        let head = ContentHead {
-            kind: post.kind,
-            asks_ack: true,
-            orig: id.map(|id| id.reference()),
-        };
-        let content_len = self.cx.put_content(head, post.body)?;
-        if port.header().is_some() {
-            swap_with_bytes(&mut self.cx.scratch);
-        }
+        let content_len = self.put_post(&post, id, port)?;
         if !post.purpose.is_protocol() {
             let is_quiet = port.has(PortHeader::QUIET);
             flow::set_quiet(&mut self.session.contacts, contact, is_quiet);
@@ -143,6 +135,23 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.session.hold(request)
         } else {
             self.seal(request)?
+        };
+        #[cfg(feature = "open")]
+        let other_id = self
+            .other_id(&post, &request, &sealed)
+            .filter(|_| id.is_none());
+        #[cfg(feature = "open")]
+        let (id, request, sealed) = match &other_id {
+            None => (id, request, sealed),
+            Some(other_id) => {
+                self.session.discard(sealed);
+                let content_len = self.put_post(&post, Some(other_id), port)?;
+                let request = SealRequest {
+                    content_len,
+                    ..request
+                };
+                (Some(other_id), request, self.seal(request)?)
+            }
         };
         crypto::scrub();
         let envelope_id = sealed.id;
@@ -175,6 +184,44 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Concerns::on_message_accepted(self);
         }
         Ok(id)
+    }
+
+    /// Writes a message's content to the start of the scratch buffer, and returns its length.
+    #[inline(always)]
+    fn put_post(
+        &mut self,
+        post: &Post<'_>,
+        id: Option<&MessageId>,
+        port: OnPort,
+    ) -> Result<usize, Fault> {
+        let head = ContentHead {
+            kind: post.kind,
+            asks_ack: true,
+            orig: id.map(|id| id.reference()),
+        };
+        let content_len = self.cx.put_content(head, post.body)?;
+        if port.header().is_some() {
+            swap_with_bytes(&mut self.cx.scratch);
+        }
+        Ok(content_len)
+    }
+
+    /// An id for a message whose envelope's id would make it seem to follow another. Spec ORD-1.
+    #[cfg(feature = "open")]
+    fn other_id(
+        &self,
+        post: &Post<'_>,
+        request: &SealRequest,
+        sealed: &Sealed,
+    ) -> Option<MessageId> {
+        let other = MessageId::beginning_a_run(sealed.id.0);
+        let is_needed = other != sealed.id
+            && post.purpose == Purpose::Application
+            && self.cx.config.serves_devices()
+            // A sleeping device keeps no order, and pays for each byte.
+            && !flow::calls_in(&self.session.contacts, request.contact)
+            && self.routing.linked_to(&self.cx, post.to.handle()).is_none();
+        is_needed.then_some(other)
     }
 
     /// Seals the content at the start of the scratch buffer. Expired handshakes are removed first

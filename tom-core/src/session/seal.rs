@@ -157,6 +157,16 @@ impl Sessions<'_> {
         }
     }
 
+    /// Takes back an envelope that has not left. Its counter stays spent.
+    #[cfg(feature = "open")]
+    pub(crate) fn discard(&mut self, sealed: Sealed) {
+        if let Some(sid) = sealed.session {
+            let _outdated = self.settled(sid, None, false);
+        } else if let Some(offer) = self.pending.find(&sealed.id.reference().0) {
+            self.drop_pending(offer);
+        }
+    }
+
     /// Seals the content for custody, as a 0-RTT message that offers no session. It may exceed what
     /// relays carry. Returns `None` if it exceeds the recipient's known limit. Spec CUS-3.
     #[cfg(feature = "open")]

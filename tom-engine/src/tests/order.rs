@@ -204,6 +204,37 @@ fn held_mail_from_many_runs_comes_in_order_and_without_a_wait() {
     assert!(time < Span::from_secs(1), "{time:?}");
 }
 
+/// ORD-1.
+#[test]
+fn nobody_waits_for_what_a_first_message_seems_to_follow() {
+    let mut net = line(true);
+    let mut sealed_again = 0;
+    for number in 0..1_500 {
+        let id = lose_if_near_the_mark(&mut net, number);
+        if let Some(id) = id {
+            // A restart seals it again.
+            start(&mut net, 1, true);
+            net.run_until(30, |net| net.is_proven(1, id));
+            sealed_again += 1;
+        }
+        net.run_until(1, |net| net.hosts[&3].received.len() == number + 2);
+    }
+    assert!(sealed_again >= 4, "{sealed_again}");
+}
+
+/// Sends a message that follows none. If its id ends in 0xA6 or 0xA7, its first copy is lost, and the id is returned.
+fn lose_if_near_the_mark(net: &mut Net, number: usize) -> Option<MessageId> {
+    let id = net.send(1, 3, &numbered(number, 8));
+    if id.0[7] | 1 != MessageId::FOLLOWS {
+        net.run_until(5, |net| net.is_proven(1, id));
+        return None;
+    }
+    net.loss_percent = 100;
+    net.drain();
+    net.loss_percent = 0;
+    Some(id)
+}
+
 /// ORD-2.
 #[test]
 fn nobody_waits_for_a_last_message_that_was_recalled() {
