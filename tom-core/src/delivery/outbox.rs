@@ -122,6 +122,9 @@ pub(crate) struct Message {
     /// Whether a NACK has said that the recipient cannot take this envelope. Anybody can forge that, so it changes no
     /// phase: the envelope keeps its schedule until a new session or pair key can replace it. Spec HRD-8, HYB-12.
     pub(crate) wants_new_keys: bool,
+    /// Whether a relay has found no way to the recipient. Spec CUS-27.
+    #[cfg_attr(not(feature = "open"), allow(dead_code, reason = "custody uses it"))]
+    pub(crate) had_no_route: IfHeap<bool>,
     /// Whether a read receipt arrived before the proof.
     pub(crate) read: bool,
     /// A state event is queued for the application.

@@ -49,6 +49,10 @@ impl Messages<'_> {
             let (rounds, dst) = (u32::from(message.rounds), message.contact.handle);
             let (hastened, patience) = (message.hastened, message.patience(cx));
             let waits = message.position.waits() || message.repair_wait().is_some();
+            let is_first_of_exchange = cfg!(feature = "hybrid")
+                && message.purpose == Purpose::Exchange
+                && message.sends == 1
+                && cx.config.serves_devices();
             let sent = message.sent.unwrap_or(now);
             message.attempts.taken(now.since(sent));
             // A long copy shows the link's speed rather than its round trip. Spec FLW-37.
@@ -79,7 +83,11 @@ impl Messages<'_> {
             } else {
                 patience
             };
-            let first = cx.config.retry_first.max(wait);
+            let mut first = cx.config.retry_first.max(wait);
+            // A first message waits for all five PADs, and their recipient answers at once. Spec HYB-29.
+            if is_first_of_exchange && patience == crate::time::Span::ZERO {
+                first = cx.config.taken_wait.max(rtt);
+            }
             self.wake_at(cx, idx, backoff(first, cx.config.retry_max, rounds));
         }
         fault.map_or(Ok(None), |reason| Err(reason.into()))

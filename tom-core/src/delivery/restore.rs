@@ -74,6 +74,7 @@ impl Messages<'_> {
             rounds: 0,
             hurried: 0,
             wants_new_keys: false,
+            had_no_route: IfHeap::default(),
             read: false,
             telling: false,
             phase: Phase::first(false, !held || planted!(RestoredHeld)),

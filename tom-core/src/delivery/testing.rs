@@ -68,6 +68,7 @@ pub(super) fn message(n: u8) -> Message {
         rounds: 0,
         hurried: 0,
         wants_new_keys: false,
+        had_no_route: crate::flow::IfHeap::default(),
         read: false,
         telling: false,
         phase: Phase::Held,

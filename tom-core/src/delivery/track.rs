@@ -63,6 +63,7 @@ impl Messages<'_> {
             rounds: carried.rounds,
             hurried: 0,
             wants_new_keys: false,
+            had_no_route: IfHeap::default(),
             read: carried.read,
             telling: false,
             phase: Phase::first(needs_record, is_sealed),

@@ -163,6 +163,11 @@ pub(super) trait Hybrid {
     fn mail_waits_for(&mut self, idx: Idx) -> Option<crate::time::Span> {
         None
     }
+    /// Whether an envelope for custody can be made now, and would be as secret as the message is so far. Spec CUS-27.
+    #[cfg(feature = "open")]
+    fn is_mail_as_secret(&mut self, idx: Idx) -> bool {
+        true
+    }
     /// NO_KEY has come. True: it is for mail of this node. Spec LET-5.
     #[cfg(feature = "open")]
     fn claims_no_key(&mut self, reference: Reference) -> bool {

@@ -2,8 +2,11 @@
 
 use std::ops::Range;
 
+use tom_core::wire::Kind;
+
 use super::*;
 use crate::common::node::Size;
+use crate::common::wire::{kind, lose_envelopes};
 use crate::common::{Village, Wire};
 
 /// Adds nodes that dial the first of them. Those from `members` on cannot be dialled.
@@ -61,6 +64,63 @@ fn a_first_message_crosses_several_relays_with_no_dial_and_no_timer() {
     village.run(Span::from_secs(5));
     assert!(village.houses[24..].iter().all(|it| it.dials.is_empty()));
     village.assert_sound();
+}
+
+/// Loses the next `count` SEALs on the links that `is_on_way` picks by their two ends.
+fn lose_first_seals(
+    village: &mut Village,
+    mut count: usize,
+    is_on_way: impl Fn(usize, usize) -> bool + 'static,
+) {
+    village.meddler = Some(Box::new(move |from, to, datagram| {
+        lose_envelopes(datagram, |envelope| {
+            let is_lost = count > 0 && is_on_way(from, to) && kind(envelope) == Kind::Seal;
+            count -= usize::from(is_lost);
+            is_lost
+        });
+    }));
+}
+
+/// Adds two nodes that cannot be dialled to a ring of 24, and returns them.
+fn add_two_ends(village: &mut Village, settings: Settings) -> [usize; 2] {
+    let ends = [24, 25].map(|at| {
+        village.add_keyed(settings, Size::Heap(small()), [at as u8; 32], true);
+        village.houses[at].hidden = true;
+        village.link(at, 0, Wire::default());
+        at
+    });
+    village.run(Span::from_secs(90));
+    ends
+}
+
+/// RNG-42.
+#[test]
+fn a_first_message_needs_no_retry_if_one_of_its_two_copies_is_lost() {
+    for is_unlisted in [false, true] {
+        let mut village = network(24, 24);
+        let [from, to] = add_two_ends(&mut village, computer().unlisted(is_unlisted));
+        lose_first_seals(&mut village, 1, move |at, _| at == from);
+        let id = village.send(from, to, b"hello, stranger");
+        let took = village.run_until_delivered(from, id, Span::from_secs(2));
+        assert_eq!(took.unwrap() < Span::from_millis(200), !is_unlisted);
+        village.run(Span::from_secs(5));
+        assert_eq!(village.times(to, b"hello, stranger"), 1);
+    }
+}
+
+/// HYB-29.
+#[cfg(feature = "hybrid")]
+#[test]
+fn a_lost_question_for_a_key_is_repeated_after_one_round_trip() {
+    let mut village = network(24, 24);
+    let hybrid = computer().hybrid(Some(tom_core::api::Policy::Require));
+    let [from, to] = add_two_ends(&mut village, hybrid);
+    lose_first_seals(&mut village, usize::MAX, move |_, at| at == to);
+    let id = village.send(from, to, b"hello, stranger");
+    village.run(Span::from_millis(200));
+    village.meddler = None;
+    let took = village.run_until_delivered(from, id, Span::from_secs(2));
+    assert!(took.unwrap() < Span::from_millis(500), "{took:?}");
 }
 
 /// RNG-19, RNG-21. The relay is a member in one case, and only stands in as a home in the other.

@@ -163,6 +163,8 @@ impl Context for Bench {
 
     fn note_new_members(&mut self) {}
 
+    fn prepare(&mut self, _peer: PublicKey) {}
+
     fn note_stranger(&mut self, _peer: PublicKey) {}
 
     fn send_message(

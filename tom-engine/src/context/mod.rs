@@ -89,6 +89,8 @@ pub(crate) trait Context {
     fn note_stranger(&mut self, peer: PublicKey);
     /// A group has other members, whom a rendezvous may have to seek.
     fn note_new_members(&mut self);
+    /// Fetches a pair key ahead of the first message. The peer sees that, so it has to know of this node's interest.
+    fn prepare(&mut self, peer: PublicKey);
 
     // Sending.
 

@@ -13,7 +13,7 @@ use crate::wire::group::MAX_BODY;
 use crate::wire::roster::{COMPUTER, Member, ON_RADIO, Roster, SERVER, ShortId};
 
 /// With more members than this, posts go through a hub. Spec GRP-12.
-const MAX_DIRECT: usize = 8;
+pub(super) const MAX_DIRECT: usize = 8;
 /// The longest body, and the most members, if any member is on a radio. Spec: groups, "Limits".
 const MAX_BODY_WITH_RADIO: usize = 800;
 const MAX_MEMBERS_WITH_RADIO: usize = 16;

@@ -4,6 +4,7 @@ use alloc::vec::Vec;
 
 use tom_core::identity::PublicKey;
 
+use super::addressees::MAX_DIRECT;
 use super::admins::{Ending, open_logs_of};
 use super::frames::{tell_live, tell_stored};
 use super::group::{Group, Part};
@@ -122,12 +123,24 @@ impl Group {
             self.part.since = cx.time();
             self.catching_up.begin(now);
             record::store_group(cx, self);
+            self.prepare_members(cx);
         }
         if has_new_state || former.members != self.current.members {
             cx.emit(Event::Group {
                 group: Hex(self.id.into()),
                 state: self.state,
             });
+        }
+    }
+
+    /// In a small group, a post goes to each member. Only the newcomer asks for the keys, so that no admin can make a
+    /// member keep any number of them. Spec HYB-24.
+    fn prepare_members(&self, cx: &mut dyn Context) {
+        let (own, members) = (cx.address(), &self.current.members);
+        if self.state == GroupState::Member && members.len() <= MAX_DIRECT {
+            for member in members.iter().filter(|member| member.key != own) {
+                cx.prepare(member.key);
+            }
         }
     }
 

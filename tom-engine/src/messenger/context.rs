@@ -107,6 +107,11 @@ impl<K: Keys> Context for Messenger<K> {
         }
     }
 
+    fn prepare(&mut self, peer: PublicKey) {
+        self.contacts.prepare_later(peer);
+        self.base.wake();
+    }
+
     fn note_stranger(&mut self, peer: PublicKey) {
         self.peering().note_stranger(&peer);
     }

@@ -72,6 +72,30 @@ fn eight_megabytes_outlive_their_sender() {
     outlives_its_sender(6, 134, 60_000, 0);
 }
 
+/// CUS-27. A computer learns from a relay that the recipient is away, and a phone does not wait for that.
+#[test]
+fn mail_outlives_a_sender_that_sleeps_before_the_usual_wait_is_over() {
+    for (service, awake_s) in [(2, 2), (3, 4)] {
+        let mut net = without_one(20);
+        let network = NetworkSettings::default().service(service);
+        net.stop(SENDER);
+        net.start(
+            SENDER,
+            open().open(Some(network)).durable(true),
+            Config::default(),
+        );
+        net.host(SENDER).engine.join(peer(1)).unwrap();
+        net.run(60);
+        net.send(SENDER, AWAY, b"good night");
+        net.run(awake_s);
+        net.stop(SENDER);
+        net.run(60);
+        start(&mut net, AWAY);
+        net.run(30);
+        assert_eq!(net.host(AWAY).received, [b"good night"], "{service}");
+    }
+}
+
 #[test]
 fn the_sender_is_told_what_nobody_holds() {
     let mut net = without_one(6);

@@ -113,9 +113,12 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
         let mut next = self.delivery.outbox.oldest();
         while let Some(idx) = next {
             next = self.delivery.outbox.after(idx);
+            let message = self.delivery.outbox.get(idx);
+            let is_early = message.is_some_and(|it| custody::is_urgent(&self.cx, it))
+                && self.is_mail_as_secret(idx);
             let both = self.open.custody().zip(self.delivery.outbox.get(idx));
             let again = match both.map_or(Due::Done, |(custody, message)| {
-                custody.deposit_due(&self.cx, message)
+                custody.deposit_due(&self.cx, message, is_early)
             }) {
                 Due::Done => None,
                 Due::At(at) => Some(at),
@@ -207,6 +210,17 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             custody.accept_proof(cx, &mut reach, link, proof, place, dst);
         }
         Ok(true)
+    }
+
+    /// Spec CUS-27.
+    pub(super) fn note_no_route(&mut self, link: LinkRef, reference: Reference) -> Option<()> {
+        let Found::Live(idx) = self.delivery.find(reference)? else {
+            return None;
+        };
+        let message = self.delivery.outbox.get_mut(idx)?;
+        (message.link()?.id == link.id).then_some(())?;
+        self.open.custody()?.on_no_route(&self.cx, message);
+        Some(())
     }
 
     /// Whether a message is for somebody who has never answered, and such mail has its share. Spec HYB-28.

@@ -167,7 +167,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return None;
         }
         let custody = self.open.custody()?;
-        if matches!(custody.deposit_due(&self.cx, message), Due::Now)
+        if matches!(custody.deposit_due(&self.cx, message, false), Due::Now)
             && self.is_too_dear_to_send(idx, at)
             && self.mail_waits_for(idx).is_none()
         {

@@ -7,6 +7,7 @@ mod encounters;
 mod gateways;
 #[cfg(not(target_family = "wasm"))]
 mod guests;
+mod hedge;
 #[cfg(feature = "hybrid")]
 mod hybrid;
 mod notices;
@@ -176,6 +177,9 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     ) -> bool {
         if code == NackCode::NoKey && self.claims_no_key(reference) {
             return true;
+        }
+        if code == NackCode::NoRoute {
+            self.note_no_route(link, reference);
         }
         self.custody().is_some_and(|(mut custody, cx, routing, _)| {
             custody.on_nack(cx, routing, link, reference, code, arg)

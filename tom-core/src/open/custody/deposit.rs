@@ -6,7 +6,8 @@ use super::persist::{forgets, persist};
 use super::reach::lacks_holders;
 use super::{Custody, LETTERS, NewItem, Reach};
 use crate::context::Context;
-use crate::delivery::{Message, Phase, SEAL_OVERHEAD};
+use crate::delivery::{Message, Phase, Purpose, SEAL_OVERHEAD};
+use crate::flow::IfHeap;
 use crate::open::accounts::FULL_WEIGHT;
 use crate::session::Sealed;
 use crate::time::{Instant, Span};
@@ -15,6 +16,9 @@ use crate::wire::{Class, Envelope, Head, MessageId};
 
 /// A message goes into custody if it is unproven after this long. Spec CUS-3.
 const AFTER: Span = Span::from_secs(5);
+/// The same if the recipient seems to be away, or this node is a phone, which may sleep at any moment. Spec CUS-27.
+const EARLY: Span = Span::from_secs(1);
+const PHONE_SERVICE: u8 = 2;
 /// The delay before retrying a deposit that found no room.
 pub(crate) const LATER: Span = Span::from_secs(30);
 
@@ -62,13 +66,37 @@ fn sealed_len(message: &Message) -> u32 {
     message.envelope.len().saturating_add(SEAL_OVERHEAD as u32)
 }
 
+fn is_phone(cx: &Context<'_>) -> bool {
+    let open = cx.config.open.as_ref();
+    cx.config.serves_devices() && open.is_some_and(|open| open.service == PHONE_SERVICE)
+}
+
+/// Whether a message has a reason to go into custody before the usual wait is over. Spec CUS-27.
+pub(crate) fn is_urgent(cx: &Context<'_>, message: &Message) -> bool {
+    (message.had_no_route.is_set() || is_phone(cx))
+        && message.purpose == Purpose::Application
+        && cx.now < message.accepted.plus(AFTER)
+}
+
 impl Custody<'_> {
     /// Schedules the deposit of a new message, in case no proof comes.
     pub(crate) fn deposit_soon(&mut self, cx: &Context<'_>) {
+        let wait = if is_phone(cx) { EARLY } else { AFTER };
+        self.deposit_by(cx, cx.now.plus(wait));
+    }
+
+    /// A relay has found no way for a message of this node.
+    pub(crate) fn on_no_route(&mut self, cx: &Context<'_>, message: &mut Message) {
+        if cx.config.serves_devices() && !message.had_no_route.is_set() {
+            message.had_no_route = IfHeap::new(true);
+            self.deposit_by(cx, cx.now.max(message.accepted.plus(EARLY)));
+        }
+    }
+
+    fn deposit_by(&mut self, cx: &Context<'_>, at: Instant) {
         if lacks_holders(cx) {
             return;
         }
-        let at = cx.now.plus(AFTER);
         let deposit_at = &mut self.state.deposit_at;
         *deposit_at = Some(deposit_at.map_or(at, |deposit_at| deposit_at.min(at)));
     }
@@ -79,7 +107,7 @@ impl Custody<'_> {
     }
 
     /// Whether it is time to give a message to holders. Spec CUS-3.
-    pub(crate) fn deposit_due(&self, cx: &Context<'_>, message: &Message) -> Due {
+    pub(crate) fn deposit_due(&self, cx: &Context<'_>, message: &Message, is_early: bool) -> Due {
         // Session requests and candidates are useless to an offline node, unlike read receipts.
         let fleeting = message.purpose.is_protocol() && message.class == Class::Control;
         let over = (cx.unix()).is_some_and(|unix| u64::from(message.expiry) <= unix);
@@ -99,6 +127,7 @@ impl Custody<'_> {
         let wait = match wait_for_proof(cx, message) {
             Some(Span::ZERO) => Span::ZERO,
             Some(wait) => AFTER.max(wait),
+            None if is_early => EARLY.max(message.patience(cx)),
             None => AFTER.max(message.patience(cx)),
         };
         let due = message.accepted.plus(wait);

@@ -38,7 +38,7 @@ mod tests;
 mod timers;
 
 pub(crate) use concern::{Borrowed, Host};
-pub(crate) use deposit::{Deposit, Due, LATER, SealedTo};
+pub(crate) use deposit::{Deposit, Due, LATER, SealedTo, is_urgent};
 pub(crate) use frames::{Proven, STORES_PER_MINUTE};
 pub(crate) use keep::NewItem;
 pub(crate) use proofs::StoredProof;

@@ -181,3 +181,49 @@ fn no_member_passes_on_the_post_of_an_author_that_requires_a_key() {
         assert_eq!(party.read(classical - 1), ["open", "secret"]);
     }
 }
+
+/// HYB-24.
+#[test]
+fn a_newcomer_has_a_key_with_each_member_of_a_small_group_only_once_it_has_joined() {
+    let mut party = Party::new(10..17, &[17]);
+    for member in 10..=17 {
+        party.net.restart_with(member, Policy::Prefer);
+    }
+    let members_with_key = |party: &mut Party| {
+        let has_key = |member: &u8| {
+            let pair = party.net.host(*member).engine.core().pair_status(&key(17));
+            pair.is_some_and(|pair| pair.protection == Protection::Hybrid)
+        };
+        Vec::from_iter((10..17).filter(has_key))
+    };
+    party.invite(10, 17);
+    party.net.run(10);
+    assert_eq!(members_with_key(&mut party), [10]);
+    party.accept(17);
+    assert_eq!(members_with_key(&mut party), Vec::from_iter(10..17));
+}
+
+/// CUS-27. Mail for a node without a store is classical.
+#[test]
+fn a_phone_makes_no_early_classical_copy_for_a_slow_reader() {
+    let mut net = Net::new();
+    let hybrid = || open().hybrid(Some(Policy::Prefer));
+    let phone = NetworkSettings::default().service(2);
+    net.start(1, open(), Config::default());
+    net.start(
+        2,
+        hybrid().open(Some(phone)).durable(true),
+        Config::default(),
+    );
+    net.start(3, hybrid(), Config::default());
+    for number in [2, 3] {
+        net.host(number).engine.join(peer(1)).unwrap();
+    }
+    net.run(30);
+    net.host(3).unread = Some(VecDeque::new());
+    let id = net.send(2, 3, b"secret");
+    net.run(4);
+    assert_eq!(net.protection(2, id), Some(Protection::Hybrid));
+    net.run(2);
+    assert_eq!(net.protection(2, id), Some(Protection::Classical));
+}

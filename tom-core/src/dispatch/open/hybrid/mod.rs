@@ -156,6 +156,18 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         }
     }
 
+    fn is_mail_as_secret(&mut self, idx: Idx) -> bool {
+        let message = self.delivery.outbox.get(idx);
+        let covered = message.and_then(|it| Some((it.contact, it.cover.with_policy()?)));
+        covered.is_none_or(
+            |(at, cover)| match self.key_exchange(at).choose(cover, true) {
+                Choice::Hybrid(_) => true,
+                Choice::Classical => cover.was_classical,
+                Choice::Wait(_) => false,
+            },
+        )
+    }
+
     fn claims_no_key(&mut self, reference: Reference) -> bool {
         // A withdrawn envelope has been dealt with. Spec CUS-12.
         let is_withdrawn = (self.open.custody()).is_some_and(|it| it.has_withdrawn(reference));

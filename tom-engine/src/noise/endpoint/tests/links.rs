@@ -282,8 +282,38 @@ fn a_quiet_link_is_asked_after_and_stays() {
     world.run(Span::from_secs(3_600));
     assert!(world.ends.iter().all(|end| end.events.len() == 1));
     let packets = world.tape.len() - before;
-    let cycles = 3_600_000 / (25_000 + 2 * DELAY.as_millis() as usize);
+    let cycles = 3_600 / 25;
     assert_eq!(packets, 2 * cycles, "a question and an answer every 25 s");
+}
+
+/// When the dialling end sends packets in the next `secs`, in whole seconds.
+fn seconds_of_packets(world: &mut World, secs: u64) -> Vec<u64> {
+    let (dialler, mut seconds) = (world.ends[0].at, Vec::new());
+    for second in 1..=secs {
+        let before = world.tape.len();
+        world.run(Span::from_secs(1));
+        if world.tape[before..].iter().any(|it| it.0 == dialler) {
+            seconds.push(second);
+        }
+    }
+    seconds
+}
+
+/// NLK-26. Only what leaves keeps a NAT's mapping, and the other end's empty packet comes 10 s after a datagram.
+#[test]
+fn a_keep_alive_follows_the_last_packet_sent_within_25_s() {
+    let mut world = World::connected(2);
+    world.send(0, b"hello");
+    assert_eq!(seconds_of_packets(&mut world, 30), [25]);
+}
+
+/// NLK-26.
+#[test]
+fn a_lost_keep_alive_is_repeated_twice_before_a_nat_forgets() {
+    let mut world = World::connected(2);
+    world.ends[1].at = addr(99);
+    let seconds = seconds_of_packets(&mut world, 29);
+    assert_eq!(seconds.len(), 3, "{seconds:?}");
 }
 
 /// NLK-58.
