@@ -135,7 +135,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             LinkJob::Withdraw(withdraw) => super::open::withdraw::encode(&self.cx, withdraw, space),
             #[cfg(feature = "open")]
             LinkJob::Gateway => self.encode_services(at, space),
-            #[cfg(feature = "open")]
+            #[cfg(all(feature = "open", not(target_family = "wasm")))]
             LinkJob::Behind => self.encode_behind(at, space),
             LinkJob::Ack {
                 reference,

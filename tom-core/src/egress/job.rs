@@ -23,7 +23,7 @@ pub(crate) enum LinkJob {
     Withdraw(crate::wire::open::Withdraw),
     #[cfg(feature = "open")]
     Gateway,
-    #[cfg(feature = "open")]
+    #[cfg(all(feature = "open", not(target_family = "wasm")))]
     Behind,
     Ack {
         reference: Reference,

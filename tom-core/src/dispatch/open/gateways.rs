@@ -118,12 +118,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         (link.open.uplink.told.emit(space)).map_or(Encoded::NoRoom, Encoded::Done)
     }
 
-    #[cfg_attr(
-        target_family = "wasm",
-        expect(unused_variables, reason = "a tab has no guests")
-    )]
+    #[cfg(not(target_family = "wasm"))]
     pub(in crate::dispatch) fn encode_behind(&mut self, at: LinkRef, space: &mut [u8]) -> Encoded {
-        #[cfg(not(target_family = "wasm"))]
         if let Some(guests) = self.open.guests() {
             return guests.encode_behind(at, space);
         }
