@@ -83,29 +83,15 @@ impl Pipeline<'_> {
     /// Gives back a request that is no tagged send.
     async fn take(&mut self, request: Parsed) -> anyhow::Result<Option<Parsed>> {
         match request {
-            Ok(Either::Left(Request::Send {
-                to,
-                hex,
-                wait_ms,
-                tag: Some(tag),
-                life_s,
-                port,
-                require_hybrid,
-                trace,
-                quiet,
-                automatic,
-            })) => match self
-                .recipient(to)
-                .and_then(|to| Ok(outgoing(to, &hex, port)?))
-            {
+            Ok(Either::Left(
+                send @ Request::Send {
+                    wait_ms,
+                    tag: Some(tag),
+                    ..
+                },
+            )) => match outgoing(&send, |to| self.recipient(to)) {
                 Ok(message) => {
-                    let mut message = message.require_hybrid(require_hybrid);
-                    (message.lifetime, message.trace) = (life_s.map(Duration::from_secs), trace);
-                    message.manner = tom_engine::Manner {
-                        is_quiet: quiet,
-                        is_automatic: automatic,
-                    };
-                    if quiet || automatic {
+                    if message.manner.is_quiet || message.manner.is_automatic {
                         // The node has not joined by its invite.
                         *self.recipient = None;
                     }
@@ -130,9 +116,9 @@ impl Pipeline<'_> {
         Ok(None)
     }
 
-    fn recipient(&mut self, to: String) -> anyhow::Result<Recipient> {
+    fn recipient(&mut self, to: &str) -> Result<Recipient, Error> {
         if let Some((text, address)) = self.recipient
-            && *text == to
+            && text == to
         {
             // The node has joined by its invite already.
             return Ok(Recipient {
@@ -140,8 +126,8 @@ impl Pipeline<'_> {
                 peer: None,
             });
         }
-        let recipient = recipient(&to)?;
-        *self.recipient = Some((to, recipient.address));
+        let recipient = recipient(to)?;
+        *self.recipient = Some((to.into(), recipient.address));
         Ok(recipient)
     }
 

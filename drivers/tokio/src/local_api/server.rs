@@ -253,45 +253,18 @@ async fn answer(
             release: tom_engine::RELEASE.into(),
             embedded: server.shutdown.receiver_count() == 0,
         }),
-        Request::Send {
-            to,
-            hex,
-            wait_ms,
-            life_s,
-            port,
-            require_hybrid,
-            trace,
-            quiet,
-            automatic,
-            ..
-        } => {
+        Request::Send { wait_ms, .. } => {
             let wait = Duration::from_millis(wait_ms);
-            let mut message = outgoing(recipient(&to)?, &hex, port)?.require_hybrid(require_hybrid);
-            (message.lifetime, message.trace) = (life_s.map(Duration::from_secs), trace);
-            message.manner = tom_engine::Manner {
-                is_quiet: quiet,
-                is_automatic: automatic,
-            };
-            return send(client, message, wait, out).await;
+            return send(client, outgoing(&request, recipient)?, wait, out).await;
         }
-        Request::Follow {
-            to,
-            hex,
-            life_s,
-            trace,
-            port,
-        } => {
-            let mut message = outgoing(recipient(&to)?, &hex, port)?;
-            (message.lifetime, message.trace) = (life_s.map(Duration::from_secs), trace);
-            return follow(client, message, out).await;
-        }
+        Request::Follow { .. } => return follow(client, outgoing(&request, recipient)?, out).await,
         Request::Listen {
             from,
             confirm,
             window,
             port,
         } => {
-            let port = named_port(port)?;
+            let port = named_port(port.as_deref())?;
             let from = from.as_deref().map(address).transpose()?;
             let window = confirm.then_some(window.unwrap_or(1));
             return listen(client, (port, from), window, server.ends.subscribe(), out).await;
@@ -377,17 +350,51 @@ fn mischief(how: &str) -> Result<Mischief, WrongInput> {
     }
 }
 
-fn named_port(name: Option<String>) -> Result<Port, WrongInput> {
-    let port = name.as_deref().map(Port::named).transpose();
+fn named_port(name: Option<&str>) -> Result<Port, WrongInput> {
+    let port = name.map(Port::named).transpose();
     port.map(Option::unwrap_or_default)
         .map_err(|error| WrongInput(error.to_string()))
 }
 
+/// The message of a `send` or a `follow`. `read_recipient` reads its field `to`.
 pub(super) fn outgoing(
-    to: Recipient,
-    hex: &str,
-    name: Option<String>,
-) -> Result<Outgoing, WrongInput> {
+    request: &Request,
+    read_recipient: impl FnOnce(&str) -> Result<Recipient, crate::Error>,
+) -> anyhow::Result<Outgoing> {
+    let (Request::Send {
+        to,
+        hex,
+        life_s,
+        port,
+        trace,
+        ..
+    }
+    | Request::Follow {
+        to,
+        hex,
+        life_s,
+        port,
+        trace,
+    }) = request
+    else {
+        bail!("this request has no message");
+    };
+    let to = read_recipient(to)?;
     let Hex(bytes) = hex.parse().map_err(WrongInput)?;
-    Ok(Outgoing::for_recipient(to, bytes).port(named_port(name)?))
+    let mut message = Outgoing::for_recipient(to, bytes).port(named_port(port.as_deref())?);
+    (message.lifetime, message.trace) = (life_s.map(Duration::from_secs), *trace);
+    if let Request::Send {
+        require_hybrid,
+        quiet,
+        automatic,
+        ..
+    } = *request
+    {
+        message = message.require_hybrid(require_hybrid);
+        message.manner = tom_engine::Manner {
+            is_quiet: quiet,
+            is_automatic: automatic,
+        };
+    }
+    Ok(message)
 }
