@@ -145,6 +145,7 @@ pub use join::{Contacts, JoinConfig};
 pub use links::{Link, LinkEvent, Tamperer, TcpFallback, TransportKind};
 pub use output::{
     FileAnswer, FileError, FileJob, FileKind, FileStep, Found, Message, Output, Transmit,
+    WRITE_TIMEOUT,
 };
 #[doc(hidden)]
 pub use rendezvous::{BoardAnswer, Slot};

@@ -208,11 +208,12 @@ impl Client {
     }
 
     /// Returns as soon as the node has accepted the message. It waits while the recipient's share of the outbox is full. With a
-    /// [store](Builder::store), an accepted message is durable, so it also waits while the disk cannot be written.
+    /// [store](Builder::store), an accepted message is durable, so it also waits for the disk.
     ///
     /// # Errors
     /// As [`Client::send`]. With a store, also if [all the room](Builder::max_waiting) is used and none of this
-    /// recipient's messages has left for two seconds.
+    /// recipient's messages has left for two seconds. If the disk takes nothing for 30 s, the code is `not_stored`: the
+    /// message may still leave, unless the node stops first.
     pub async fn submit(&self, message: Outgoing) -> Result<Sending, Error> {
         self.enqueue(message).await.await
     }

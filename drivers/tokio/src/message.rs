@@ -25,6 +25,7 @@ use crate::Hop;
 use crate::error::Error;
 use crate::lock::lock;
 use crate::pump::Command;
+use crate::pump::Durable;
 
 /// A decrypted and authenticated message.
 pub struct Message {
@@ -151,7 +152,7 @@ pub(crate) struct Inbox {
 pub(crate) struct Confirmed {
     pub(crate) id: DeliveryId,
     /// Notified once the confirmation is durable.
-    pub(crate) gone: Option<oneshot::Sender<()>>,
+    pub(crate) gone: Option<oneshot::Sender<Durable>>,
 }
 
 /// A port, and one sender or all others.
@@ -216,7 +217,7 @@ impl Inbox {
         self.arrived.notify_waiters();
     }
 
-    pub(crate) fn confirm(&self, id: DeliveryId, gone: Option<oneshot::Sender<()>>) {
+    pub(crate) fn confirm(&self, id: DeliveryId, gone: Option<oneshot::Sender<Durable>>) {
         lock(&self.inner).confirmed.push(Confirmed { id, gone });
         self.pump.wake();
     }
@@ -318,16 +319,17 @@ impl Held {
     /// killed earlier, the message comes again with the same id.
     ///
     /// # Errors
-    /// The node was shut down before the confirmation was durable.
+    /// The node was shut down before the confirmation was durable, or its store has taken nothing for 30 s. The message
+    /// is confirmed all the same.
     pub async fn take_for_good(self) -> Result<Message, Error> {
         let (gone, sure) = oneshot::channel();
         let message = self.confirm(Some(gone));
-        sure.await.map_err(|_| Error::Stopped)?;
+        sure.await.map_err(|_| Error::Stopped)??;
         Ok(message)
     }
 
     #[expect(clippy::expect_used, reason = "there is a message until this call")]
-    fn confirm(mut self, gone: Option<oneshot::Sender<()>>) -> Message {
+    fn confirm(mut self, gone: Option<oneshot::Sender<Durable>>) -> Message {
         let message = self.message.take().expect("a held message");
         self.inbox.confirm(message.id, gone);
         message

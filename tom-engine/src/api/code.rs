@@ -78,7 +78,7 @@ codes! {
     NoClock = "no_clock", FINAL;
     /// An invite needs a `HOST:PORT`, and the node advertises none.
     NoPlace = "no_place", FINAL;
-    /// The request was carried out, but the store takes nothing, so a restart may undo it.
+    /// The request was carried out, but the store has failed, or has taken nothing for 30 s, so a restart may undo it. A message may still leave.
     NotStored = "not_stored", FINAL;
     /// A node cannot start, because of its folder, its socket or its settings.
     CannotStart = "cannot_start", FINAL;

@@ -83,7 +83,7 @@ pub enum RequestError {
     NotFetched(String),
     /// The request was carried out, but the driver could not store it.
     #[error(
-        "it is done, but may not outlast a restart, because the store takes nothing; is its disk full?"
+        "not stored: the node cannot write to its disk, which may be full. It has taken the request, but a restart may undo that"
     )]
     NotStored,
 }

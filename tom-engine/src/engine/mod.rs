@@ -81,7 +81,11 @@ impl<K: Keys> Engine<K> {
             let has_worked = self.messenger.step()
                 || (!self.messenger.network.carriers.is_unused() && self.take_from_carriers())
                 || self.run_rooms()
-                || self.messenger.base.outputs.write_barrier();
+                || self
+                    .messenger
+                    .base
+                    .outputs
+                    .write_barrier(self.messenger.base.now);
             if !has_worked {
                 return None;
             }

@@ -122,6 +122,7 @@ impl<K: Keys> Engine<K> {
     ///
     /// After a failure, a record of the core is offered again, and any other fails the replies that wait for it. The
     /// application gets the event [`StoreFails`](crate::api::Event::StoreFails), as it does if no answer comes for 30 s.
+    /// A reply that has waited so long fails too.
     ///
     /// # Errors
     /// Too many answers are waiting for the restore to finish.

@@ -218,6 +218,7 @@ impl<K: Keys> Messenger<K> {
         }
         self.records.follow_time(&mut self.base);
         self.base.outputs.writes.tick(now);
+        self.base.outputs.fail_overdue_replies(now);
         // These two need a tick first, since the core's ages are those of its last input.
         if self.unkept.is_due(now) {
             self.feed_or_drain(|| Input::Tick);
@@ -279,6 +280,7 @@ impl<K: Keys> Messenger<K> {
             self.backlog.deadline(),
             self.deposits.deadline(),
             self.base.outputs.writes.deadline(),
+            self.base.outputs.reply_deadline(),
             self.unkept.deadline(),
         ];
         deadlines.into_iter().flatten().min()

@@ -23,6 +23,7 @@ pub use job::{FileAnswer, FileError, FileJob, FileKind, FileStep, Found};
 pub(crate) use queue::Outputs;
 #[cfg(test)]
 pub(crate) use replies::MAX_WAITING;
+pub use writes::WRITE_TIMEOUT;
 
 /// One thing for the driver to do. The driver may ignore variants that it does not know. Every address that came from
 /// another node has passed [`may_be_dialled`](crate::address::may_be_dialled).

@@ -8,7 +8,9 @@ use alloc::vec::Vec;
 
 use tom_core::api::DeliveryId;
 use tom_core::error::Refusal;
+use tom_core::time::Instant;
 
+use super::writes::WRITE_TIMEOUT;
 use super::{Output, Outputs};
 use crate::StoreKey;
 use crate::api::durable::Change;
@@ -26,6 +28,8 @@ struct Held {
     change: Change,
     /// The version of the barrier that follows its changes.
     barrier: u32,
+    /// When it is given up. It has none before its barrier is output.
+    deadline: Option<Instant>,
 }
 
 /// The replies that wait for the disk.
@@ -115,13 +119,14 @@ impl Outputs {
                 reply,
                 change,
                 barrier: waiting.written.wrapping_add(1),
+                deadline: None,
             }),
             (_, result) => self.push(Output::Reply { id, result }),
         }
     }
 
     /// Call it when nothing else is left to do, so that it follows every record. Returns false if no reply needs one.
-    pub(crate) fn write_barrier(&mut self) -> bool {
+    pub(crate) fn write_barrier(&mut self, now: Instant) -> bool {
         let version = self.replies.written.wrapping_add(1);
         let of_reply = self.replies.held.last().map(|held| held.barrier);
         let of_notice = self.replies.notices.back().map(|(_, barrier)| *barrier);
@@ -129,8 +134,26 @@ impl Outputs {
             return false;
         }
         self.replies.written = version;
+        let newest_first = self.replies.held.iter_mut().rev();
+        for held in newest_first.take_while(|held| held.barrier == version) {
+            held.deadline = Some(now.plus(WRITE_TIMEOUT));
+        }
         self.push_barrier();
         true
+    }
+
+    pub(crate) fn reply_deadline(&self) -> Option<Instant> {
+        self.replies.held.first()?.deadline
+    }
+
+    /// Their changes stay in force, and are stored if the disk recovers before the node stops.
+    pub(crate) fn fail_overdue_replies(&mut self, now: Instant) {
+        let held = &mut self.replies.held;
+        let overdue = held.partition_point(|it| it.deadline.is_some_and(|at| at <= now));
+        for Held { id, .. } in held.drain(..overdue) {
+            let result = Err(RequestError::NotStored);
+            self.queue.push_back(Output::Reply { id, result });
+        }
     }
 
     pub(crate) fn push_barrier(&mut self) {

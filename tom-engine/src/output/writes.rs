@@ -8,7 +8,8 @@ use crate::StoreKey;
 use crate::api::Event;
 
 /// A store that leaves a record unanswered for this long counts as failing. A memory card may need ten seconds.
-const ANSWER_LIMIT: Span = Span::from_secs(30);
+#[doc(hidden)]
+pub const WRITE_TIMEOUT: Span = Span::from_secs(30);
 
 #[derive(Debug)]
 struct Write {
@@ -43,7 +44,7 @@ impl Writes {
             is_stuck: false,
         });
         write.version = version;
-        self.check_at.get_or_insert(now.plus(ANSWER_LIMIT));
+        self.check_at.get_or_insert(now.plus(WRITE_TIMEOUT));
     }
 
     pub(super) fn note_forget(&mut self, key: StoreKey) {
@@ -98,7 +99,7 @@ impl Writes {
             return;
         }
         for write in self.open.values_mut().filter(|write| !write.is_stuck) {
-            let due = write.since.plus(ANSWER_LIMIT);
+            let due = write.since.plus(WRITE_TIMEOUT);
             if due <= now {
                 write.is_stuck = true;
                 self.stuck += 1;

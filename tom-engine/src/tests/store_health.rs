@@ -5,7 +5,7 @@ use tom_core::api::Outgoing;
 use tom_core::storage::Capacities;
 use tom_core::time::{Instant, Span};
 
-use crate::api::{Event, Hex, request};
+use crate::api::{Code, Event, Hex, request};
 use crate::testing::{TestEngine, engine_with, key};
 use crate::{Config, Output, StoreKey};
 
@@ -21,6 +21,8 @@ struct Node {
     /// Each event of the store, with its second.
     told: Vec<(u64, Event)>,
     successes: usize,
+    /// Each request that has failed, with its second.
+    failures: Vec<(u64, Code)>,
 }
 
 impl Node {
@@ -33,6 +35,7 @@ impl Node {
             unanswered: Vec::new(),
             told: Vec::new(),
             successes: 0,
+            failures: Vec::new(),
         }
     }
 
@@ -57,7 +60,12 @@ impl Node {
                 Output::Event(event @ (Event::StoreFails | Event::StoreWorks)) => {
                     self.told.push((self.now.as_millis() / 1_000, event));
                 }
-                Output::Reply { result, .. } => self.successes += usize::from(result.is_ok()),
+                Output::Reply { result, .. } => match result {
+                    Ok(_) => self.successes += 1,
+                    Err(error) => self
+                        .failures
+                        .push((self.now.as_millis() / 1_000, error.code())),
+                },
                 _ => {}
             }
         }
@@ -118,7 +126,31 @@ fn a_store_that_does_not_answer_is_told_after_half_a_minute() {
     assert_eq!(node.successes, 0);
     node.run(1, WORKS);
     assert_eq!(node.events(), [Event::StoreFails, Event::StoreWorks]);
+}
+
+/// DRV-34.
+#[test]
+fn a_request_waits_half_a_minute_for_the_disk_and_then_fails() {
+    let silent: Answer = |_, _| None;
+    let mut node = Node::new();
+    let block = request::Block::new(key(3).into());
+    node.engine.request(node.now, block.into()).unwrap();
+    node.run(10, silent);
+    node.submit();
+    node.run(25, silent);
+    node.submit();
+    node.run(20, silent);
+    node.run(120, WORKS);
+    assert_eq!(node.failures, [30, 40].map(|at| (at, Code::NotStored)));
     assert_eq!(node.successes, 1);
+}
+
+#[test]
+fn a_message_whose_record_fails_again_and_again_gets_its_error() {
+    let mut node = Node::new();
+    node.submit();
+    node.run(120, |version, len| Some((version, len < 500)));
+    assert_eq!(node.failures, [(30, Code::NotStored)]);
 }
 
 #[test]

@@ -177,13 +177,8 @@ class Client(AsyncCalls):
         for nearly 24 hours. `to` is an address or an invite. A `port` has to be open at the recipient.
         With `require_hybrid` the message waits, and may expire, rather than leave without post-quantum encryption.
         """
-        backend, deadline = self._started(), deadline_after(timeout)
-        try:
-            progress = await backend.submit(Outgoing(to, data, lifetime, priority, port, require_hybrid), deadline)
-        except TimeoutError:
-            late = UnprovenError("the node did not accept the message in time; see its outbox and status")
-            raise coded(late, "not_accepted") from None
-        sending = Sending(backend, backend.address, progress)
+        deadline = deadline_after(timeout)
+        sending = await self._submit(Outgoing(to, data, lifetime, priority, port, require_hybrid), deadline)
         try:
             await sending._wait(deadline)
         except UnprovenError as error:
@@ -191,6 +186,20 @@ class Client(AsyncCalls):
                 error.args = (f"{error}: {reason}", *error.args[1:])
             raise
         return sending
+
+    async def _submit(self, message: Outgoing, deadline: float | None) -> Sending:
+        backend = self._started()
+        try:
+            progress = await backend.submit(message, deadline)
+        except TimeoutError:
+            late = UnprovenError("the node did not accept the message in time; see its outbox and status")
+            raise coded(late, "not_accepted") from None
+        except RefusedError as refusal:
+            if refusal.code != "not_stored":
+                raise
+            # The message may still leave, so it is not refused.
+            raise coded(UnprovenError(str(refusal)), refusal.code) from None
+        return Sending(backend, self, progress)
 
     async def _reason_for(self, id: bytes) -> str | None:
         """Why a message waits. Sends that end together share one look at the outbox."""
@@ -216,9 +225,7 @@ class Client(AsyncCalls):
         require_hybrid: bool = False,
     ) -> Sending:
         """Returns once the message is in the outbox, and on disk if there is a data folder. Waits for room."""
-        backend = self._started()
-        progress = await backend.submit(Outgoing(to, data, lifetime, priority, port, require_hybrid), None)
-        return Sending(backend, backend.address, progress)
+        return await self._submit(Outgoing(to, data, lifetime, priority, port, require_hybrid), None)
 
     def messages(self, *, port: str | None = None) -> AsyncIterator[Message]:
         """Confirms and yields messages until the node closes. Each message goes to one reader.
@@ -491,10 +498,10 @@ async def attach(path: str | os.PathLike[str], *, reconnect_timeout: float | Non
 class Sending:
     """The progress of an outgoing message. The node sends it whether or not this object is kept."""
 
-    def __init__(self, bridge: Backend, node: str, progress: Progress) -> None:
-        # The node runs for as long as this can be awaited.
+    def __init__(self, bridge: Backend, node: Client, progress: Progress) -> None:
+        # The node runs for as long as its bridge is kept, and so for as long as this can be awaited.
         self._bridge = bridge
-        self._node_address = node
+        self._node_address = node.address
         self._progress = progress
 
     def __repr__(self) -> str:

@@ -118,7 +118,8 @@ pub(super) async fn listen(
     if confirm {
         drop(unconfirmed);
         let durable = client.in_pump(crate::pump::Pump::once_durable).await?;
-        durable.await.map_err(|_| crate::Error::Stopped)?;
+        let stored = durable.await.map_err(|_| crate::Error::Stopped)?;
+        stored.map_err(crate::Error::from)?;
         connection.put(&json!({ "listening": false })).await?;
     }
     Ok(())

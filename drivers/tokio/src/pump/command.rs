@@ -134,8 +134,9 @@ impl Pump {
         self.watched.insert(id, progress);
         self.last_message = Some(id);
         // A message is accepted only once it would survive a crash. Spec DRV-30.
-        self.on_durable
-            .push(Box::new(move || _ = sender.send(Ok((id, watching)))));
+        self.on_durable.push(Box::new(move |durable| {
+            _ = sender.send(durable.map(|()| (id, watching)));
+        }));
     }
 
     /// A message whose sender has stopped waiting for room must not leave later.
@@ -154,7 +155,8 @@ impl Pump {
         for Confirmed { id, gone } in confirmed.drain(..) {
             let _may_have_expired = self.engine.confirm(self.now, id);
             if let Some(gone) = gone {
-                self.on_durable.push(Box::new(move || _ = gone.send(())));
+                self.on_durable
+                    .push(Box::new(move |durable| _ = gone.send(durable)));
             }
         }
         self.drain_confirmations();

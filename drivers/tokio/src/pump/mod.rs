@@ -34,6 +34,7 @@ mod schedule;
 mod task;
 #[cfg(test)]
 mod tests;
+mod unsynced;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -58,7 +59,8 @@ use carriers::Carriers;
 use command::Caller;
 use network::Network;
 use receipts::Receipts;
-use records::{Callback, DueCallbacks};
+pub(crate) use unsynced::Durable;
+use unsynced::{Callback, Unsynced};
 
 pub(crate) use addresses::Advertise;
 pub(crate) use carriers::Io;
@@ -92,7 +94,7 @@ pub(crate) struct Pump {
     warned_full: [bool; 2],
     /// Callbacks to run once this round's records are durable.
     on_durable: Vec<Callback>,
-    now_durable: DueCallbacks,
+    unsynced: Unsynced,
     /// The outputs being drained follow from the application's confirmations.
     is_confirming: bool,
     receipts: Receipts<Transmit>,
@@ -154,7 +156,7 @@ impl Pump {
             store_fails: false,
             warned_full: [false; 2],
             on_durable: Vec::new(),
-            now_durable: DueCallbacks::default(),
+            unsynced: Unsynced::default(),
             is_confirming: false,
             receipts: Receipts::new(receipts::DELAY),
             now,
@@ -173,7 +175,7 @@ impl Pump {
 
     async fn stop(mut self) {
         self.send_due_receipts(self.now.plus(receipts::DELAY));
-        self.now_durable.run();
+        self.unsynced.run(self.now);
         self.flush(&mut Vec::new());
         self.engine.announce_stop(self.now);
         self.media.flush(&mut self.engine, &mut Vec::new());
@@ -188,7 +190,7 @@ impl Pump {
         if let Some(store) = self.store.take() {
             // The caller of shutdown may reopen the file at once.
             let _ended = tokio::task::spawn_blocking(move || drop(store)).await;
-            self.now_durable.run();
+            self.unsynced.run(self.now);
         }
         self.identity_lock = IdentityLock::default();
         if let Some(reply) = self.shutdown {

@@ -1,29 +1,12 @@
 //! Restores the store's records, and tells the engine what has become durable. Spec: driver, "Records".
 
-use std::sync::{Arc, Mutex};
-
 use tom_core::api::{Record, RecordKey, RecordKind};
 use tom_core::time::UnixTime;
 use tom_engine::StoreKey;
 
 use super::Pump;
-use crate::lock::lock;
 use crate::status::StoreHealth;
 use crate::store::{Answer, Kept, Store};
-
-pub(super) type Callback = Box<dyn FnOnce() + Send>;
-
-/// The callbacks whose records are durable. The pump runs them, so that the store's thread has only one task to wake.
-#[derive(Clone, Default)]
-pub(super) struct DueCallbacks(Arc<Mutex<Vec<Callback>>>);
-
-impl DueCallbacks {
-    pub(super) fn run(&self) {
-        for callback in lock(&self.0).drain(..) {
-            callback();
-        }
-    }
-}
 
 fn is_of_inbox(answer: &Answer) -> bool {
     matches!(answer, Answer::Persisted { key, .. } if key.kind == RecordKind::Inbox)
@@ -109,7 +92,7 @@ impl Pump {
 
     /// Spec DRV-28.
     pub(super) fn store_answers(&mut self) {
-        self.now_durable.run();
+        self.unsynced.run(self.now);
         let mut answers = Vec::new();
         if let Some(store) = &self.store {
             store.answers(&mut answers);
@@ -150,9 +133,10 @@ impl Pump {
 
     /// Is told when all confirmations so far are durable.
     #[cfg(feature = "local-api")]
-    pub(crate) fn once_durable(&mut self) -> tokio::sync::oneshot::Receiver<()> {
+    pub(crate) fn once_durable(&mut self) -> tokio::sync::oneshot::Receiver<super::Durable> {
         let (tell, durable) = tokio::sync::oneshot::channel();
-        self.on_durable.push(Box::new(move || _ = tell.send(())));
+        self.on_durable
+            .push(Box::new(move |result| _ = tell.send(result)));
         durable
     }
 
@@ -161,11 +145,10 @@ impl Pump {
         if !self.on_durable.is_empty() {
             let callbacks = std::mem::take(&mut self.on_durable);
             if let Some(store) = self.store.as_ref().filter(|_| self.stores_messages()) {
-                let now_durable = self.now_durable.clone();
-                return store.then(move || lock(&now_durable.0).extend(callbacks));
+                return store.then(self.unsynced.add(self.now, callbacks));
             }
             for callback in callbacks {
-                callback();
+                callback(Ok(()));
             }
         }
         self.store.iter().for_each(Store::flush);

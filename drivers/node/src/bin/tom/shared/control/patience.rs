@@ -26,7 +26,8 @@ const SILENT_STEPS: u32 = 6;
 pub(crate) const PROOF: &str = "waiting for the recipient's proof; they may be offline";
 const SLOW_CARRIER: &str =
     "waiting for their answer over the carrier, which may be slow; --wait gives it more time";
-pub(crate) const DISK_FULL: &str = "the node cannot write to its disk, which may be full; whatever it has to store waits until there is room";
+pub(crate) const DISK_FULL: &str =
+    "the node cannot write to its disk, which may be full; a request waits up to 30 s for room";
 pub(crate) const NO_ANSWER: &str =
     "waiting for the node, which does not answer; is it suspended, or overloaded?";
 
