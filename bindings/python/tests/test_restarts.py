@@ -24,8 +24,6 @@ from tom_protocol import (
     UnprovenError,
 )
 
-REMEMBERED_PROOFS = 2_048
-
 
 class Workers(RunningNodes):
     async def worker(self, node: TomNode, name: str) -> dict[str, list[str]]:
@@ -139,15 +137,13 @@ class Sends(RunningNodes):
             await asyncio.sleep(MOMENT)
         self.assertFalse(states.done())
         await peer.start()
-        # If it has skipped events, the node can tell only of its last proofs.
-        outcomes = Counter(await states)
-        self.assertGreaterEqual(outcomes["delivered"], min(count, REMEMBERED_PROOFS))
-        self.assertEqual(outcomes["delivered"] + outcomes["unknown"], count)
+        self.assertEqual(Counter(await states), {"delivered": count})
         await self.assert_arrived_once(peer, count)
 
     async def test_a_send_learns_of_a_proof_or_a_recall_that_came_while_the_program_was_not_connected(self) -> None:
-        node = await self.tom_node()
-        peer, states = await self.to_absent_peer(TomNode(link := self.link_to(node)), 100 * SCALE)
+        # More than the core remembers proofs of, and fewer than the store takes.
+        node, count = await self.tom_node(), max(4_000, 1_500 * SCALE)
+        peer, states = await self.to_absent_peer(TomNode(link := self.link_to(node)), count)
         client = await self.attached(TomNode(link))
         early, late = await client.submit(ABSENT, b"early"), await client.submit(ABSENT, b"late")
         link.unlink()
@@ -161,7 +157,7 @@ class Sends(RunningNodes):
 
         await eventually(is_only_one_left)
         link.symlink_to(node.folder)
-        self.assertEqual(await states, ["delivered"] * 100 * SCALE)
+        self.assertEqual(await states, ["delivered"] * count)
         await client.recall(late.id)
         for sending in early, late:
             with self.assertRaises(UnprovenError) as caught:

@@ -193,7 +193,7 @@ replies! {
         /// Whether the peer last answered as a node without hybrid encryption does. If it is pinned, it gets nothing until `unpin`.
         peer_is_classical: bool,
     }
-    /// The attempts to deliver an outgoing message.
+    /// The attempts to deliver an outgoing message. Of one from before a restart, only the `state` may be left.
     Path {
         /// The message's id.
         id: Id,
@@ -367,6 +367,25 @@ impl From<TraceEntry> for Relay {
         Self {
             relay: Hex(entry.handle.into()),
             held_ms: entry.ms,
+        }
+    }
+}
+
+impl Path {
+    /// That of a message of which nothing else is remembered.
+    pub(crate) fn of_end(id: Id, end: tom_core::api::MessageState) -> Self {
+        Self {
+            id,
+            state: end.into(),
+            age_ms: 0,
+            sends: 0,
+            in_session: false,
+            protection: None,
+            attempts: Vec::new(),
+            declared: Vec::new(),
+            backups: Vec::new(),
+            recalling_at: None,
+            recall_unverified: None,
         }
     }
 }

@@ -19,6 +19,11 @@ impl<K: Keys> Base<K> {
     }
 
     pub(crate) fn path(&mut self, id: Id) -> Option<reply::Path> {
+        let in_core = self.path_in_core(id);
+        in_core.or_else(|| Some(reply::Path::of_end(id, self.outputs.resumed.end_of(id.0)?)))
+    }
+
+    fn path_in_core(&mut self, id: Id) -> Option<reply::Path> {
         let id = self.node.whole_id(id.0)?;
         let mut path = reply::Path::from(self.node.message_path(id)?);
         if path.state.0 == MessageState::Expired {

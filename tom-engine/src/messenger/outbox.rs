@@ -112,6 +112,7 @@ impl Outbox {
         self.earlier_age.insert(id, age);
         let port = base.node.port_of(id).unwrap_or_default();
         base.outputs.note_message(id, Port(port));
+        base.outputs.resumed.add(id);
     }
 
     /// The core has had its records by now.
@@ -131,6 +132,7 @@ impl Outbox {
             base.outputs.push(Output::Forget(key));
             return Ok(());
         }
+        base.outputs.resumed.add(MessageId(id));
         spool.restore_outgoing(Clock::of(base), id, version, head, age)
     }
 

@@ -4,6 +4,7 @@ mod job;
 mod own_messages;
 mod queue;
 mod replies;
+mod resumed;
 mod writes;
 
 use alloc::string::String;

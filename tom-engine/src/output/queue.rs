@@ -10,6 +10,7 @@ use tom_core::wire::MessageId;
 use super::Output;
 use super::own_messages::OwnMessages;
 use super::replies::Waiting;
+use super::resumed::Resumed;
 use super::writes::Writes;
 use crate::api::Event;
 use crate::{Port, StoreKey};
@@ -22,6 +23,7 @@ pub(crate) struct Outputs {
     pub(super) queue: VecDeque<Output>,
     pub(super) replies: Waiting,
     pub(crate) writes: Writes,
+    pub(crate) resumed: Resumed,
     own_messages: OwnMessages,
     /// The driver stores every record.
     pub(super) is_durable: bool,
@@ -35,6 +37,7 @@ impl Outputs {
             queue: VecDeque::new(),
             replies: Waiting::default(),
             writes: Writes::default(),
+            resumed: Resumed::default(),
             own_messages: OwnMessages::default(),
             is_durable,
             stores_decisions: is_durable || stores_decisions,
@@ -67,6 +70,7 @@ impl Outputs {
 
     pub(crate) fn emit(&mut self, event: Event) {
         if !self.own_messages.absorb(&event) {
+            self.resumed.note(&event);
             self.push(Output::Event(event));
         }
     }

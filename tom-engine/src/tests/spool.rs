@@ -16,7 +16,7 @@ fn start(net: &mut Net, number: u8) {
         messages: LIMIT as u32,
         bytes: 1_000_000,
     });
-    net.capacities = Capacities::desktop().outbox(128).inbox(128);
+    net.capacities = Capacities::desktop().outbox(128).inbox(128).proofs(256);
     net.start(
         number,
         Settings::default().durable(true),
@@ -60,6 +60,26 @@ fn a_backlog_for_somebody_who_is_off_waits_in_the_store_and_outlasts_a_restart()
         (net.host(1).count_events(is_proof), spooled(&mut net, 1)),
         (count, 0)
     );
+}
+
+#[test]
+fn the_end_of_each_message_from_before_a_restart_can_be_asked_for() {
+    let mut net = nodes(&[1]);
+    net.offer((1, 2), 0..1_000, 100);
+    let waiting = net.host(1).engine.outbox();
+    start(&mut net, 1);
+    let (recalled, delivered) = waiting.split_last().unwrap();
+    net.call(1, Recall::new(recalled.id.into())).unwrap();
+    start(&mut net, 2);
+    net.run(60);
+    let mut state_of = |id: tom_core::wire::MessageId| {
+        let path = net.host(1).engine.messenger.base.path(id.into());
+        path.map(|it| it.state.0)
+    };
+    assert_eq!(state_of(recalled.id), Some(MessageState::Expired));
+    for message in delivered {
+        assert_eq!(state_of(message.id), Some(MessageState::Delivered));
+    }
 }
 
 #[test]

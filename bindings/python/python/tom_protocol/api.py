@@ -568,7 +568,7 @@ class _Path(TypedDict):
     state: State  # The furthest state that the message has reached.
 
 class Path(_Path, TypedDict, total=False):
-    """The attempts to deliver an outgoing message."""
+    """The attempts to deliver an outgoing message. Of one from before a restart, only the `state` may be left."""
     recall_unverified: bool | None  # True if one of them runs release 0.6 or earlier, and so cannot confirm for the nodes that it has given a copy.
 
 PathAnswer: TypeAlias = Path | None
