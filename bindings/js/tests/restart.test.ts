@@ -77,6 +77,25 @@ test("a loop that has lost its connection gets what was published meanwhile, and
   assert.deepEqual(again, [["meanwhile", false]]);
 });
 
+test("after a restart a loop skips the replay, also in the middle of a page, and a new object gets it", async (t) => {
+  const node = await running(t);
+  const [ann, ben] = [await attached(t, node.data), await attached(t, (await running(t)).data)];
+  await ann.join(await ben.invite());
+  const [topic, source] = [await ann.subscribe("news"), await ben.subscribe("news")];
+  const texts = numbers(10);
+  for (const text of texts) await source.publish(text);
+  await take(await ann.subscribe("news"), texts.length);
+  const heard = await take(topic, 3);
+  await node.stop("SIGKILL").then(node.start);
+  await untilLost(1);
+  const rest = take(topic, texts.length - 2);
+  assert.deepEqual(textsOf(await take(await ann.subscribe("news"), texts.length)), texts);
+  await source.publish("new");
+  heard.push(...(await rest));
+  assert.deepEqual(textsOf(heard), [...texts, "new"]);
+  assert.ok(heard.every(({ late, missed }) => !late && missed === 0));
+});
+
 test("unconfirmed messages come again after a restart, and none is handled twice", async (t) => {
   const node = await running(t, "--no-slow-strangers");
   const ann = await attached(t, node.data);

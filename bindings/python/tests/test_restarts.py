@@ -261,6 +261,39 @@ class Outages(RunningNodes):
         heard = await topic.receive(timeout=PATIENCE)
         self.assertEqual((heard.text, heard.late, heard.missed), ("new", False, 0))
 
+    async def test_a_reader_that_begins_after_a_restart_gets_the_replay_that_another_skips(self) -> None:
+        node = await self.tom_node()
+        client = await self.attached(node)
+        friend = await self.node(join=await client.invite())
+        old, source = await client.subscribe("news"), await friend.subscribe("news")
+        await source.publish(b"first")
+        await old.receive(timeout=PATIENCE)
+        waiting = asyncio.ensure_future(old.receive(timeout=PATIENCE))
+        await self.reconnected(client, node)
+        new = await client.subscribe("news")
+        self.assertEqual((await new.receive(timeout=PATIENCE)).text, "first")
+        await source.publish(b"second")
+        self.assertEqual([(await it).text for it in (waiting, new.receive(timeout=PATIENCE))], ["second"] * 2)
+
+    async def test_an_accept_that_the_node_has_not_answered_is_repeated(self) -> None:
+        node = await self.tom_node()
+        client = await self.attached(node)
+        friend = await self.node(join=await client.invite())
+        self.data.write_bytes(b"content")
+        sent = await friend.send_file(client.address, self.data)
+        offer, into = await soon(anext(client.offers())), self.data.parent / "into"
+        into.mkdir()
+        node.send_signal(signal.SIGSTOP)
+        accepting = asyncio.ensure_future(offer.accept(into))
+        await asyncio.sleep(MOMENT)
+        await node.restart()
+        await soon(accepting)
+        await sent.wait_delivered(timeout=PATIENCE)
+        # As if only the answer had been lost.
+        await self.reconnected(client, node)
+        await offer.accept(into)
+        self.assertEqual([it.read_bytes() for it in into.iterdir()], [b"content"])
+
     async def test_transfers_and_a_loop_over_offers_go_on(self) -> None:
         node = await self.tom_node()
         client = await self.attached(node)

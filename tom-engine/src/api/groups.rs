@@ -132,13 +132,14 @@ replies! {
         hex: Hex,
         /// How many milliseconds ago it was published. The time on its way is by its publisher's clock, in whole seconds.
         age_ms: u64,
-        /// Whether a later publication of its publisher has come before it.
+        /// Whether a later publication of its publisher has come before it, or may have before the node's restart.
         late: bool,
         /// How many publications are known to be lost just before it: on their way, or because this reader was too slow.
         missed: u64,
-        /// It names one subscription of the publisher, or is empty if that is of release 0.6 or earlier.
-        run: Hex,
-        /// The publication's number in its `run`. By these two, a reader knows what comes again after this node's restart.
-        count: u32,
+        /// Whether the request's `cursor` shows that you have had it. Skip it then.
+        repeat: bool,
+        /// Only the last one of a reply has it. Give it to the next request.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        cursor: Option<Hex>,
     }
 }

@@ -442,5 +442,6 @@ requests! {
         topic: Hex,
         [/** The `place` of the last publication that you have seen. Default: 0, which starts at the oldest. */ after: u64],
         [/** Whether to wait until there is at least one publication. */ wait: bool],
+        [/** The `cursor` of the last reply. After the node's restart, subscribe again and give it with an `after` of 0: the replay is then compared with what you have had. */ cursor: Option<Hex>],
     }
 }

@@ -8,14 +8,15 @@ use core::cmp::Reverse;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
+use super::cursor::Cursor;
 use super::feed::Feed;
 use super::forgotten::Forgotten;
-use super::order::{Number, Sequence, Stamp};
+use super::order::{Sequence, Stamp};
 use crate::api::{Hex, reply};
 use crate::context::{Alarm, Context};
 use crate::sorted::{SortedMap, sort_by_key};
 use crate::wire::roster::ShortId;
-use crate::wire::topic::Publication;
+use crate::wire::topic::{Number, Publication};
 
 /// A publication expires this many seconds after it was made.
 pub(super) const LIFE_SECS: u64 = 90;
@@ -29,7 +30,7 @@ const BUSY_PART: usize = 16;
 /// One publisher's publications wait for a gap only until they take this part of the budget.
 const HELD_PART: usize = 4;
 /// Up to so many publishers are remembered beyond their last publication, so that a loss in a pause is counted.
-const MAX_QUIET: usize = 256;
+pub(super) const MAX_QUIET: usize = 256;
 /// A new peer is told of the publications that have come within this time. Spec TOP-7.
 const RECENT: Span = Span::from_secs(5);
 /// The most that it is told of. Releases up to 0.6 ask for no more.
@@ -148,16 +149,21 @@ impl Cache {
         self.first_reader_after = oldest.map_or(self.feed.last_place(), |entry| entry.place - 1);
     }
 
-    /// The publications after a place, as many as fit into one reply. Spec TOP-16.
-    pub(super) fn page(&self, now: Instant, after: u64) -> Vec<reply::Publication> {
-        let mut page = Vec::new();
-        let mut page_bytes = 0;
-        let mut last = if after == 0 {
-            self.first_reader_after
-        } else {
-            after
+    /// The publications after a cursor, as many as fit into one reply. Spec TOP-16.
+    pub(super) fn page(&self, cx: &dyn Context, from: &Cursor) -> Vec<reply::Publication> {
+        let after = match from.after {
+            0 => self.first_reader_after,
+            after => after,
         };
-        for entry in self.feed.after(last) {
+        let entries = self.feed.after(after);
+        let mut page = Vec::new();
+        if entries.is_empty() {
+            return page;
+        }
+        let mut cursor = from.clone();
+        cursor.after = after;
+        let mut page_bytes = 0;
+        for entry in entries {
             let (Some(kept), Some(publication)) = (self.kept.get(&entry.id), self.get(&entry.id))
             else {
                 continue;
@@ -166,20 +172,23 @@ impl Cache {
             if page_bytes >= MAX_PAGE_BYTES {
                 break;
             }
+            let verdict = cursor.advance(entry, &kept.publisher, kept.stamp);
+            let age = kept.age_at_arrival.plus(cx.now().since(kept.arrived));
             page.push(reply::Publication {
                 place: entry.place,
                 publisher: publication.publisher.into(),
                 hex: Hex(publication.body.into()),
-                age_ms: kept
-                    .age_at_arrival
-                    .plus(now.since(kept.arrived))
-                    .as_millis(),
-                late: entry.is_late,
-                missed: entry.place - last - 1,
-                run: Hex(kept.stamp.number.map_or(Vec::new(), |it| it.run.into())),
-                count: kept.stamp.number.map_or(0, |it| it.count),
+                age_ms: age.as_millis(),
+                late: verdict.is_late,
+                missed: verdict.missed,
+                repeat: verdict.is_repeat,
+                cursor: None,
             });
-            last = entry.place;
+        }
+        if let Some(last) = page.last_mut() {
+            // No older publication is taken. Spec TOP-6.
+            let oldest_expiry = (cx.time().as_secs()).saturating_sub(cx.settings().skew.as_secs());
+            last.cursor = Some(cursor.to_hex(oldest_expiry));
         }
         page
     }

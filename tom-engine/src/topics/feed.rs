@@ -12,6 +12,8 @@ pub(super) struct Entry {
     pub(super) place: u64,
     pub(super) id: ShortId,
     pub(super) is_late: bool,
+    /// How many counts of its run were given up just before it. `None` if it is not known where to count from.
+    pub(super) gap: Option<u32>,
 }
 
 #[derive(Debug, Default)]
@@ -31,9 +33,22 @@ impl Feed {
     }
 
     pub(super) fn push(&mut self, id: ShortId, is_late: bool) {
+        self.add(id, is_late, None);
+    }
+
+    pub(super) fn push_in_order(&mut self, id: ShortId, gap: Option<u32>) {
+        self.skip(gap.unwrap_or(0));
+        self.add(id, false, gap);
+    }
+
+    fn add(&mut self, id: ShortId, is_late: bool, gap: Option<u32>) {
         self.skip(1);
-        let place = self.last_place;
-        self.entries.push(Entry { place, id, is_late });
+        self.entries.push(Entry {
+            place: self.last_place,
+            id,
+            is_late,
+            gap,
+        });
     }
 
     pub(super) fn skip(&mut self, lost: u32) {

@@ -2,12 +2,13 @@
 //!
 //! This room holds a [`Subscription`] for each topic. A subscription finds a few other subscribers ([`search`]), keeps
 //! them as its peers ([`mesh`]), passes publications along a tree among them ([`tree`]), keeps them for a while
-//! ([`cache`]), and puts them in [`order`] for its readers ([`feed`]).
+//! ([`cache`]), and puts them in [`order`] for its readers ([`feed`]), each of which has a [`cursor`].
 //!
 //! What must stay true: only a node that has proven that it knows a topic's key becomes a peer; a publication is
 //! checked before it is kept or passed on; and the publications of all topics together stay within one budget.
 
 mod cache;
+mod cursor;
 mod feed;
 mod forgotten;
 mod lost;
@@ -38,6 +39,7 @@ use crate::sorted::{SortedMap, sort_by_cached_key};
 use crate::wire::roster::ShortId;
 use crate::wire::topic::Frame;
 use cache::Room;
+use cursor::Cursor;
 use subscription::Subscription;
 use topic::Topic;
 
@@ -188,9 +190,10 @@ impl Topics {
         request: &request::Publications,
     ) -> Result<Option<Vec<reply::Publication>>, RequestError> {
         let subscription = wake_requested(&mut self.subscriptions, cx, &request.topic)?;
-        let page = subscription.cache.page(cx.now(), request.after);
+        let cursor = Cursor::of(request)?;
+        let page = subscription.cache.page(cx, &cursor);
         if page.is_empty() && request.wait {
-            subscription.add_reader(id, request.after)?;
+            subscription.add_reader(id, cursor)?;
             return Ok(None);
         }
         Ok(Some(page))

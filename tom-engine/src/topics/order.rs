@@ -8,49 +8,25 @@ use tom_core::time::{Instant, Span};
 use super::feed::Feed;
 use crate::sorted::SortedMap;
 use crate::wire::roster::ShortId;
+use crate::wire::topic::{Number, Run};
 
-/// The start of a nonce that has a number.
-const MARK: [u8; 2] = *b"#n";
 const MAX_COUNT: u32 = (1 << 24) - 1;
 /// A peer's core repeats a frame for this long.
 const GAP_WAIT: Span = Span::from_secs(5);
 /// A replay takes a HAVE, the graft wait, and a GRAFT with its answer.
 const REPLAY_WAIT: Span = Span::from_secs(1);
 
-type Run = [u8; 3];
-
-/// The position of a publication among those of its publisher.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Number {
-    pub(super) run: Run,
-    pub(super) count: u32,
-}
-
-impl Number {
-    pub(super) fn after(last: Option<Self>, rng: &mut Drbg) -> Self {
-        match last {
-            Some(Self { run, count }) if count < MAX_COUNT => Self {
-                run,
-                count: count + 1,
-            },
-            _ => Self {
-                run: rng.array(),
-                count: 0,
-            },
-        }
-    }
-
-    pub(super) const fn to_nonce(self) -> [u8; 8] {
-        let ([a, b], [c, d, e], [f, g, h, _]) = (MARK, self.run, self.count.to_le_bytes());
-        [a, b, c, d, e, f, g, h]
-    }
-
-    /// Up to release 0.6, a nonce is random.
-    pub(super) fn from_nonce([a, b, c, d, e, f, g, h]: [u8; 8]) -> Option<Self> {
-        ([a, b] == MARK).then_some(Self {
-            run: [c, d, e],
-            count: u32::from_le_bytes([f, g, h, 0]),
-        })
+/// The number of this node's next publication.
+pub(super) fn number_after(last: Option<Number>, rng: &mut Drbg) -> Number {
+    match last {
+        Some(Number { run, count }) if count < MAX_COUNT => Number {
+            run,
+            count: count + 1,
+        },
+        _ => Number {
+            run: rng.array(),
+            count: 0,
+        },
     }
 }
 
@@ -131,8 +107,7 @@ impl Sequence {
     /// Releases the lowest and those that follow it without a gap. What is missing before it counts as lost.
     pub(super) fn release_first(&mut self, feed: &mut Feed) {
         while let Some((count, held)) = self.held.pop_first() {
-            feed.skip(self.next.map_or(0, |next| count - next));
-            feed.push(held.id, false);
+            feed.push_in_order(held.id, self.next.map(|next| count - next));
             self.next = Some(count + 1);
             if !self.held.contains_key(&(count + 1)) {
                 return;
@@ -180,24 +155,12 @@ mod tests {
     use crate::testing::rng;
 
     #[test]
-    fn the_example_of_the_specification_is_written_and_read() {
-        let nonce = [0x23, 0x6e, 0xa1, 0xb2, 0xc3, 0x02, 0x01, 0x00];
-        let number = Number {
-            run: [0xa1, 0xb2, 0xc3],
-            count: 258,
-        };
-        assert_eq!(number.to_nonce(), nonce);
-        assert_eq!(Number::from_nonce(nonce), Some(number));
-        assert_eq!(Number::from_nonce([7; 8]), None);
-    }
-
-    #[test]
     fn a_new_run_follows_the_highest_count() {
         let last = Number {
             run: [1; 3],
             count: MAX_COUNT,
         };
-        let next = Number::after(Some(last), &mut rng());
+        let next = number_after(Some(last), &mut rng());
         assert!(next.count == 0 && next.run != last.run);
     }
 }

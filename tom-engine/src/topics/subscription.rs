@@ -8,6 +8,7 @@ use tom_core::time::{Instant, Span};
 
 use super::Below;
 use super::cache::Cache;
+use super::cursor::Cursor;
 use super::lost::Lost;
 use super::mesh::Peer;
 use super::refused::Refused;
@@ -19,7 +20,7 @@ use crate::context::{Alarm, Context};
 use crate::sorted::SortedMap;
 
 /// The most requests that may wait for a publication in one topic.
-const MAX_READERS: usize = 1_024;
+pub(super) const MAX_READERS: usize = 1_024;
 /// A subscription runs at least this often, since it takes a new peer every hour. Spec TOP-3.
 const LONGEST_SLEEP: Span = Span::from_secs(3_600);
 
@@ -27,8 +28,7 @@ const LONGEST_SLEEP: Span = Span::from_secs(3_600);
 #[derive(Debug)]
 struct Reader {
     request: RequestId,
-    /// The place of the last one that it has had.
-    after: u64,
+    cursor: Cursor,
 }
 
 #[derive(Debug)]
@@ -94,11 +94,11 @@ impl Subscription {
         self.answer_readers(cx);
     }
 
-    pub(super) fn add_reader(&mut self, request: RequestId, after: u64) -> Result<(), Refusal> {
+    pub(super) fn add_reader(&mut self, request: RequestId, cursor: Cursor) -> Result<(), Refusal> {
         if self.readers.len() >= MAX_READERS {
             return Err(Refusal::Backpressure);
         }
-        self.readers.push(Reader { request, after });
+        self.readers.push(Reader { request, cursor });
         Ok(())
     }
 
@@ -108,7 +108,7 @@ impl Subscription {
 
     fn answer_readers(&mut self, cx: &mut dyn Context) {
         for reader in core::mem::take(&mut self.readers) {
-            let page = self.cache.page(cx.now(), reader.after);
+            let page = self.cache.page(cx, &reader.cursor);
             if page.is_empty() {
                 self.readers.push(reader);
             } else {

@@ -327,3 +327,176 @@ fn a_peer_has_a_share_of_the_publishers_and_a_refusal_is_counted_once() {
     let read = reader.read();
     assert_eq!((read.len(), read.last()), (21, Some(&(b'o', false, 10))));
 }
+
+/// A reader that keeps its cursor, as the SDKs do.
+#[derive(Default)]
+struct Reading {
+    after: u64,
+    cursor: Option<Hex>,
+}
+
+impl Reading {
+    /// As [`Subscriber::read`], without the repeats.
+    fn read(&mut self, node: &mut Subscriber) -> Vec<(u8, bool, u64)> {
+        let mut all = Vec::new();
+        loop {
+            let request = request::Publications::new(node.topic.clone());
+            let request = request.after(self.after).cursor(self.cursor.clone());
+            let page = (node.topics).publications(&mut node.bench, RequestId(1), &request);
+            let page = page.unwrap().unwrap();
+            let Some(last) = page.last() else {
+                return all;
+            };
+            (self.after, self.cursor) = (last.place, last.cursor.clone());
+            let news = page.iter().filter(|it| !it.repeat);
+            all.extend(news.map(|it| (it.hex.0[0], it.late, it.missed)));
+        }
+    }
+
+    /// What it gets from a new run of its node, which hears these frames.
+    fn after_restart<'a>(
+        &mut self,
+        frames: impl IntoIterator<Item = &'a Vec<u8>>,
+    ) -> Vec<(u8, bool, u64)> {
+        let (mut node, _) = two_peers();
+        node.topics.budget = 8 << 20;
+        frames.into_iter().for_each(|frame| node.hear(frame));
+        (0..3).for_each(|_| node.wait(5_000));
+        self.after = 0;
+        self.read(&mut node)
+    }
+}
+
+/// A publication of any publisher, with the nonce and the expiry that a test needs.
+fn frame_of(publisher: usize, nonce: [u8; 8], later_s: u32, value: u8) -> Vec<u8> {
+    use tom_core::identity::{Keys, SoftKeys};
+    let mut seed = [7; 32];
+    seed[..8].copy_from_slice(&(publisher as u64).to_le_bytes());
+    let keys = SoftKeys::from_seed(seed);
+    let topic = Topic::from_request(&request::Subscribe::new("news".into())).unwrap();
+    let mut publication = crate::wire::topic::Publication {
+        signature: [0; 64],
+        publisher: *keys.public(),
+        nonce,
+        expiry: Bench::new(1).time().as_secs() as u32 + 90 + later_s,
+        grant: &[],
+        body: &[value],
+    };
+    let signed = [crate::wire::topic::LABEL, &publication.hash(&topic.key)].concat();
+    publication.signature = keys.sign(&signed).0;
+    let mut frame = Vec::new();
+    Frame::Publish(publication).write(&topic.id, &mut frame);
+    frame
+}
+
+const fn numbered(count: u32) -> [u8; 8] {
+    crate::wire::topic::Number { run: [1; 3], count }.to_nonce()
+}
+
+/// TOP-17.
+#[test]
+fn after_a_restart_a_reader_skips_what_it_has_had_and_is_told_what_no_replay_has() {
+    let (frames, mut reading) = (frames(12), Reading::default());
+    let mut hear = |counts: &[usize]| reading.after_restart(counts.iter().map(|it| &frames[*it]));
+    assert_eq!(hear(&[0, 1, 2]).len(), 3);
+    assert_eq!(hear(&[0, 1, 2, 3]), [(3, false, 0)]);
+    assert_eq!(hear(&[0, 1]), []);
+    // A gap is a loss only as far as the reader lacks it.
+    assert_eq!(hear(&[0, 2, 3, 4]), [(4, false, 0)]);
+    assert_eq!(hear(&[0, 7]), [(7, false, 2)]);
+    assert_eq!(hear(&[9, 11]), [(9, false, 1), (11, false, 1)]);
+}
+
+/// TOP-17.
+#[test]
+fn after_a_restart_what_has_no_number_or_another_run_is_late_unless_it_is_newer() {
+    let other_run = |count| crate::wire::topic::Number { run: [2; 3], count }.to_nonce();
+    let random = |count| [count as u8; 8];
+    for nonce in [other_run, random] as [fn(u32) -> [u8; 8]; 2] {
+        let frames = [0, 1, 2].map(|it| frame_of(0, nonce(it), it, it as u8));
+        let last = if nonce(1) == [1; 8] {
+            nonce(1)
+        } else {
+            numbered(0)
+        };
+        let mut reading = Reading::default();
+        assert_eq!(reading.after_restart([&frame_of(0, last, 1, 1)]).len(), 1);
+        let again = reading.after_restart(&frames);
+        assert_eq!(again, [(0, true, 0), (1, true, 0), (2, false, 0)]);
+    }
+}
+
+/// TOP-17.
+#[test]
+fn a_full_cursor_marks_the_repeats_of_the_publishers_that_it_has_dropped() {
+    let first_of = |publisher| frame_of(publisher, numbered(0), (publisher > 1).into(), 0);
+    let frames: Vec<_> = (0..cursor::MAX_PUBLISHERS + 2).map(first_of).collect();
+    let mut reading = Reading::default();
+    let first = reading.after_restart(&frames);
+    assert_eq!(first, vec![(0, false, 0); frames.len()]);
+    assert_eq!(reading.after_restart(&frames), [(0, true, 0); 2]);
+}
+
+#[test]
+fn a_cursor_forgets_what_has_long_expired_and_a_damaged_one_is_refused() {
+    let ((mut node, _), [mut old, mut new]) = (two_peers(), <[Reading; 2]>::default());
+    node.hear(&frames(1)[0]);
+    old.read(&mut node);
+    node.wait(400_000);
+    node.publish(&[1]);
+    old.read(&mut node);
+    new.read(&mut node);
+    assert_eq!(old.cursor, new.cursor);
+
+    let Hex(whole) = old.cursor.unwrap();
+    let twice = [&whole[..], &whole[16..]].concat();
+    for damaged in [&whole[..3], &whole[..whole.len() - 1], &twice] {
+        let request = request::Publications::new(node.topic.clone());
+        let request = request.cursor(Some(Hex(damaged.into())));
+        let page = (node.topics).publications(&mut node.bench, RequestId(1), &request);
+        assert_eq!(page.unwrap_err().code(), Code::Invalid);
+    }
+}
+
+/// TOP-16.
+#[test]
+fn a_loss_in_a_long_pause_is_counted_for_as_many_publishers_as_are_remembered() {
+    let ((mut node, _), mut reading) = (two_peers(), Reading::default());
+    let publishers = 0..cache::MAX_QUIET + 10;
+    for publisher in publishers.clone() {
+        node.hear(&frame_of(publisher, numbered(0), 0, 0));
+    }
+    assert_eq!(reading.read(&mut node).len(), publishers.len());
+    for _ in 0..2 {
+        // It keeps its peer.
+        node.hear(&frame_of(0, numbered(0), 0, 0));
+        node.wait(50_000);
+    }
+    for publisher in publishers.clone() {
+        node.hear(&frame_of(publisher, numbered(2), 100, 2));
+    }
+    node.wait(6_000);
+    let read = reading.read(&mut node);
+    let missed: u64 = read.iter().map(|(.., missed)| missed).sum();
+    assert_eq!(
+        (read.len(), missed),
+        (publishers.len(), cache::MAX_QUIET as u64)
+    );
+}
+
+#[test]
+fn a_topic_answers_as_many_readers_as_may_wait_and_refuses_one_more() {
+    let mut node = Subscriber::new(1);
+    let request = request::Publications::new(node.topic.clone()).wait(true);
+    let wait = |node: &mut Subscriber, id| {
+        (node.topics).publications(&mut node.bench, RequestId(id), &request)
+    };
+    let most = subscription::MAX_READERS as u64;
+    assert!((0..most).all(|id| wait(&mut node, id).unwrap().is_none()));
+    assert_eq!(wait(&mut node, most).unwrap_err().code(), Code::Busy);
+    node.topics.cancel(RequestId(0));
+    assert!(wait(&mut node, most).unwrap().is_none());
+    node.publish(&[0]);
+    node.wait(0);
+    assert_eq!(node.bench.take_replies().len(), subscription::MAX_READERS);
+}

@@ -14,7 +14,7 @@ use tom_core::time::{Instant, Span};
 use super::Below;
 use super::cache::{LIFE_SECS, MAX_REPLAY, NoRoom, Room, cost_of};
 use super::forgotten::Forgotten;
-use super::order::Number;
+use super::order::number_after;
 use super::subscription::Subscription;
 use crate::api::{Code, Event, Hex, RequestError, request};
 use crate::context::Context;
@@ -22,7 +22,7 @@ use crate::guard::Door;
 use crate::sorted::{SortedMap, sort_by_key};
 use crate::wire::group::{MAX_BODY, MAX_ITEMS};
 use crate::wire::roster::ShortId;
-use crate::wire::topic::{Frame, LABEL, Publication};
+use crate::wire::topic::{Frame, LABEL, Number, Publication};
 use crate::wire::{Hash, SIGNATURE_LEN, prefix};
 
 /// Ids are gathered for this long, so that one HAVE names several. Spec TOP-7 allows 200 ms.
@@ -112,7 +112,7 @@ impl Subscription {
         let own = cx.address();
         let expiry =
             u32::try_from(cx.time().as_secs() + LIFE_SECS).map_err(|_| Refusal::NoClock)?;
-        let number = Number::after(self.tree.last_own, rng);
+        let number = number_after(self.tree.last_own, rng);
         let mut publication = Publication {
             signature: [0; SIGNATURE_LEN],
             publisher: own,

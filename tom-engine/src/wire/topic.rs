@@ -26,6 +26,36 @@ mod frame_type {
 /// Shows one subscriber that another knows the topic's key.
 pub type Proof = [u8; 16];
 
+/// Names one subscription of a publisher.
+pub type Run = [u8; 3];
+
+/// The position of a publication among those of its publisher. Spec TOP-14.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Number {
+    pub run: Run,
+    pub count: u32,
+}
+
+impl Number {
+    /// The start of a nonce that is a number.
+    const MARK: [u8; 2] = *b"#n";
+
+    #[must_use]
+    pub const fn to_nonce(self) -> [u8; 8] {
+        let ([a, b], [c, d, e], [f, g, h, _]) = (Self::MARK, self.run, self.count.to_le_bytes());
+        [a, b, c, d, e, f, g, h]
+    }
+
+    /// Up to release 0.6, a nonce is random.
+    #[must_use]
+    pub fn from_nonce([a, b, c, d, e, f, g, h]: [u8; 8]) -> Option<Self> {
+        ([a, b] == Self::MARK).then_some(Self {
+            run: [c, d, e],
+            count: u32::from_le_bytes([f, g, h, 0]),
+        })
+    }
+}
+
 #[must_use]
 pub fn key(name: &str, owner: Option<&PublicKey>, secret: &[u8]) -> Hash {
     let owner = owner.map_or(&[0; KEY_LEN], PublicKey::as_bytes);

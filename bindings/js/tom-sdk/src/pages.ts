@@ -8,9 +8,14 @@ import { type Link, unlessAborted } from "./link.js";
 
 type PageRequest = (api.PublicationsRequest | api.PostsRequest) & { after: number };
 
+/** Readers at the same position get the same page. */
+const positionOf = (request: PageRequest) =>
+  JSON.stringify([request.after, ("cursor" in request && request.cursor) || null]);
+
 /** A request that is cancelled when its last reader leaves. */
 class SharedRequest {
   readonly after: number;
+  readonly position: string;
   readonly #ending = new AbortController();
   readonly #page: Promise<unknown[]>;
   /** Readers with the same signal share a listener, since Node.js warns of more than ten. */
@@ -24,6 +29,7 @@ class SharedRequest {
     private readonly key: string,
   ) {
     this.after = request.after;
+    this.position = positionOf(request);
     table.set(key, this);
     this.#page = link
       .request(request, this.#ending.signal)
@@ -57,7 +63,7 @@ class SharedRequest {
 export class Pages {
   /** By topic or group. */
   readonly #waits = new Map<string, SharedRequest>();
-  /** The requests that do not wait, by topic or group and place. */
+  /** The requests that do not wait, by topic or group and position. */
   readonly #looks = new Map<string, SharedRequest>();
 
   constructor(private readonly link: Link) {}
@@ -72,9 +78,10 @@ export class Pages {
     const key = request.do === "posts" ? `group ${request.group}` : `topic ${request.topic}`;
     const startWait = () => new SharedRequest(this.link, { ...request, wait: true }, this.#waits, key);
     const wait = this.#waits.get(key) ?? startWait();
-    if (wait.after === request.after) return wait.join(signal);
+    const position = positionOf(request);
+    if (wait.position === position) return wait.join(signal);
 
-    const place = `${key} ${JSON.stringify(request.after)}`;
+    const place = `${key} ${position}`;
     const page = await (this.#looks.get(place) ?? new SharedRequest(this.link, request, this.#looks, place)).join(
       signal,
     );

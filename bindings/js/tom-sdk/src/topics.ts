@@ -2,10 +2,6 @@ import { type api, type Bytes, ClosedError, CodedError, fromHex, toHex } from "t
 import { afterRestart, type Link, patiently, pause, unlessEnded, type Waiting, waitUntil } from "./link.js";
 import type { Pages } from "./pages.js";
 
-/** A publisher dates its publications in whole seconds. */
-const AGE_ERROR_MS = 1_000;
-/** A loop remembers how far it has read so many runs of publishers. */
-const MAX_RUNS = 1_024;
 const WAIT_FOR_ROOM_MS = 10_000;
 const TRY_AGAIN_MS = 10;
 
@@ -46,49 +42,32 @@ interface Subscription {
 }
 
 /** How far a loop has read. */
-interface Cursor {
+interface Progress {
   /** The run of the node, which numbers its places anew. */
   restarts: number;
   place: number;
-  /** When the newest publication so far was published, as a time of `Date.now()`. */
-  newestAt: number;
-  /** The same at the node's last restart. */
-  newestBefore: number;
-  /** The highest count that it has had of each publisher's run, the latest last. */
-  counts: Map<string, number>;
-  /** What was missed before the repetitions that it has skipped. */
-  missed: number;
+  /** What the node has given with the last page. */
+  cursor?: string | null;
+  /** That page, which may go beyond `place`. */
+  page: api.Publication[];
+  /** When it came, as a time of `Date.now()`. */
+  fetchedAt: number;
 }
 
-/** Moves a cursor over a publication that the node has handed out at the time `fetchedAt`. Skips a repetition. */
-function read(cursor: Cursor, it: api.Publication, fetchedAt: number): Publication | undefined {
+/** Moves a loop over a publication of its page. */
+function read(progress: Progress, it: api.Publication): Publication {
   // A node of release 0.6 has none of these, but numbers its places without gaps.
-  const skipped = cursor.place > 0 ? it.place - cursor.place - 1 : 0;
-  const { age_ms, late = false, missed = skipped, run, count = 0 }: Partial<api.Publication> = it;
-  const publishedAt = fetchedAt - (age_ms ?? 0);
-  cursor.place = it.place;
-  cursor.missed += missed;
-  const key = `${it.publisher} ${run}`;
-  const highest = cursor.counts.get(key);
-  if (run && !late) {
-    if (highest !== undefined && count <= highest) return undefined;
-    cursor.counts.delete(key);
-    cursor.counts.set(key, count);
-    if (cursor.counts.size > MAX_RUNS) cursor.counts.delete(cursor.counts.keys().next().value ?? key);
-  }
-  // Without a count to compare, only its time tells. One without a number may be a repetition too.
-  const mayBeOlder = highest === undefined && publishedAt < cursor.newestBefore + (run ? -AGE_ERROR_MS : AGE_ERROR_MS);
-  cursor.newestAt = Math.max(cursor.newestAt, publishedAt);
-  const allMissed = cursor.missed;
-  cursor.missed = 0;
+  const skipped = progress.place > 0 ? it.place - progress.place - 1 : 0;
+  const { age_ms, late = false, missed = skipped }: Partial<api.Publication> = it;
+  progress.place = it.place;
   const data = fromHex(it.hex);
   return {
     publisher: it.publisher,
     data,
     text: new TextDecoder().decode(data),
-    age_ms: age_ms === undefined ? null : Math.max(Date.now() - publishedAt, age_ms),
-    late: late || mayBeOlder,
-    missed: allMissed,
+    age_ms: age_ms === undefined ? null : age_ms + Math.max(Date.now() - progress.fetchedAt, 0),
+    late,
+    missed,
   };
 }
 
@@ -153,30 +132,23 @@ export class Topics {
   #open(subscription: Subscription, topic: string): Topic {
     const { link, pages } = this;
     const ending = new AbortController();
-    let ended: Cursor = {
-      restarts: link.restarts(),
-      place: 0,
-      newestAt: 0,
-      newestBefore: 0,
-      counts: new Map(),
-      missed: 0,
-    };
+    let ended: Progress = { restarts: link.restarts(), place: 0, page: [], fetchedAt: 0 };
     const peers = async (signal?: AbortSignal) =>
       (await link.request({ do: "subscriptions" }, signal)).find((it) => it.topic === topic)?.peers ?? 0;
 
-    async function nextPage(cursor: Cursor): Promise<api.Publication[]> {
+    async function fetchPage(progress: Progress): Promise<void> {
       const restarts = link.restarts();
-      if (cursor.restarts !== restarts) {
-        Object.assign(cursor, { restarts, place: 0, newestBefore: cursor.newestAt });
-      }
+      if (progress.restarts !== restarts) Object.assign(progress, { restarts, place: 0 });
+      progress.page = [];
+      const { place: after, cursor } = progress;
       try {
         await subscription.ready;
-        const page = await pages.next({ do: "publications", topic, after: cursor.place }, ending.signal);
-        if (link.restarts() === restarts) return page;
+        const page = await pages.next({ do: "publications", topic, after, cursor }, ending.signal);
+        if (link.restarts() !== restarts) return;
+        Object.assign(progress, { page, cursor: page.at(-1)?.cursor ?? cursor, fetchedAt: Date.now() });
       } catch (error) {
         if (link.restarts() === restarts) await afterRestart(error, link, ending.signal);
       }
-      return [];
     }
 
     async function publishBy(request: api.PublishRequest, until: number): Promise<void> {
@@ -208,18 +180,18 @@ export class Topics {
         await subscription.release();
       },
       async *[Symbol.asyncIterator]() {
-        const cursor = { ...ended, counts: new Map(ended.counts) };
+        const progress = { ...ended };
         try {
           while (!ending.signal.aborted && !link.closed.aborted) {
-            const page = await nextPage(cursor);
-            const fetchedAt = Date.now();
-            for (const it of page) {
-              const publication = read(cursor, it, fetchedAt);
-              if (publication) yield publication;
+            const unread = progress.page.filter((it) => it.place > progress.place);
+            if (unread.length === 0) await fetchPage(progress);
+            for (const it of unread) {
+              const publication = read(progress, it);
+              if (!it.repeat) yield publication;
             }
           }
         } finally {
-          if ((cursor.restarts - ended.restarts || cursor.place - ended.place) > 0) ended = cursor;
+          if ((progress.restarts - ended.restarts || progress.place - ended.place) > 0) ended = progress;
         }
       },
     };

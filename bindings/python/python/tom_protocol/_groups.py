@@ -14,7 +14,7 @@ from . import api
 from ._backend import Backend
 from ._errors import InvalidError, UnprovenError, coded
 from ._files import absolute
-from ._pages import Feed, Pages
+from ._pages import Feed, Page, Pages, Position
 from ._waiting import Stream, until
 
 if TYPE_CHECKING:
@@ -64,9 +64,9 @@ def _post(entry: api.Post) -> Post:
     )
 
 
-async def _fetch_posts(backend: Backend, group: str, after: int, wait: bool) -> list[tuple[int, Post]]:
-    entries = await backend.call({"do": "posts", "group": group, "after": after, "wait": wait})
-    return [(it["place"], _post(it)) for it in entries]
+async def _fetch_posts(backend: Backend, group: str, after: Position, wait: bool) -> Page[Post]:
+    entries = await backend.call({"do": "posts", "group": group, "after": after.place, "wait": wait})
+    return [(Position(it["place"]), _post(it)) for it in entries]
 
 
 class GroupView(ABC):

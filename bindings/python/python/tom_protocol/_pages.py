@@ -9,7 +9,7 @@ import asyncio
 from collections import deque
 from collections.abc import Callable, Coroutine
 from dataclasses import dataclass
-from typing import Any, Generic
+from typing import Any, Generic, NamedTuple
 
 from ._backend import Backend
 from ._bridge import T
@@ -17,34 +17,45 @@ from ._errors import ClosedError, InvalidError, coded
 from ._streams import spawn
 
 
+class Position(NamedTuple):
+    """How far a reader has come."""
+
+    place: int = 0
+    cursor: str | None = None
+    """The last entry of a topic's page has one."""
+
+
+Page = list[tuple[Position, T]]
+
+
 @dataclass
 class _Request(Generic[T]):
-    task: asyncio.Task[list[tuple[int, T]]]
+    task: asyncio.Task[Page[T]]
     readers: int = 0
 
 
 class Feed(Generic[T]):
-    """The requests for one topic or group. Readers at the same place share theirs, and only the newest place waits."""
+    """The requests for one topic or group. Readers at the same position share theirs, and only the newest waits."""
 
-    def __init__(self, fetch: Callable[[int, bool], Coroutine[Any, Any, list[tuple[int, T]]]]) -> None:
-        """`fetch` takes the place after which to read, and whether to wait. It returns entries with their places."""
+    def __init__(self, fetch: Callable[[Position, bool], Coroutine[Any, Any, Page[T]]]) -> None:
+        """`fetch` takes the position after which to read, and whether to wait."""
         self._fetch = fetch
-        self._requests: dict[tuple[int, bool], _Request[T]] = {}
-        self._newest = 0
+        self._requests: dict[tuple[Position, bool], _Request[T]] = {}
+        self._newest = Position()
 
-    async def page(self, after: int, wait: bool) -> list[tuple[int, T]]:
+    async def page(self, after: Position, wait: bool) -> Page[T]:
         while True:
             newest = self._newest
-            if not wait or after < newest:
+            if not wait or after != newest:
                 page = await self._share(after, wait=False)
                 if page or not wait:
                     return page
             page = await self._share(newest, wait=True)
-            # What a reader has missed depends on its own place.
+            # What a reader has missed depends on its own position.
             if after == newest:
                 return page
 
-    async def _share(self, after: int, wait: bool) -> list[tuple[int, T]]:
+    async def _share(self, after: Position, wait: bool) -> Page[T]:
         key = after, wait
         request = self._requests.get(key)
         if request is None or request.task.done():
@@ -60,15 +71,15 @@ class Feed(Generic[T]):
                 if self._requests.get(key) is request:
                     del self._requests[key]
 
-    async def _ask(self, after: int, wait: bool) -> list[tuple[int, T]]:
+    async def _ask(self, after: Position, wait: bool) -> Page[T]:
         try:
             page = await self._fetch(after, wait)
         except InvalidError as error:
             if error.code != "not_found":
                 raise
             raise coded(ClosedError(str(error)), error.code) from None
-        if page:
-            self._newest = max(self._newest, page[-1][0])
+        if page and page[-1][0].place > self._newest.place:
+            self._newest = page[-1][0]
         return page
 
 
@@ -80,7 +91,7 @@ class Pages(Generic[T]):
         self._entries: deque[T] = deque()
         self._fetching: set[asyncio.Task[None]] = set()
         self._catching_up: asyncio.Task[None] | None = None
-        self._after = 0
+        self._after = Position()
         self._was_cancelled = False
         self._has_ended = False
 
@@ -134,8 +145,8 @@ class Pages(Generic[T]):
             task.result()
 
     async def _read_page(self, wait: bool) -> None:
-        for place, entry in await self._feed.page(self._after, wait):
+        for position, entry in await self._feed.page(self._after, wait):
             # Another task may have got the same page.
-            if place > self._after:
-                self._after = place
+            if position.place > self._after.place:
+                self._after = position
                 self._entries.append(entry)

@@ -14,13 +14,26 @@ from functools import partial
 from . import api
 from ._backend import Backend
 from ._errors import ClosedError, RefusedError
-from ._pages import Feed
-from ._replays import Heard
+from ._pages import Feed, Page, Position
 from ._streams import spawn
 
 # How long a publication waits for room before its next try, in seconds.
 _FIRST_PAUSE = 0.005
 _LONGEST_PAUSE = 0.2
+
+
+@dataclass(slots=True)
+class Heard:
+    """A publication, as the readers at one position share it."""
+
+    place: int
+    publisher: str
+    data: bytes
+    published: float | None
+    """On the monotonic clock."""
+    late: bool
+    missed: int
+    is_repeat: bool
 
 
 @dataclass
@@ -54,9 +67,9 @@ class Subscription:
 
     async def save_start(self) -> None:
         with suppress(ClosedError):
-            if page := await self.feed.page(0, wait=False):
-                place, heard = page[0]
-                self.start.place, self.start = place - heard.missed - 1, Start()
+            if page := await self.feed.page(Position(), wait=False):
+                _, heard = page[0]
+                self.start.place, self.start = heard.place - heard.missed - 1, Start()
 
     def enter(self) -> bool:
         """False if it has ended."""
@@ -106,8 +119,10 @@ class Subscription:
             self._lack_of_room = None
 
 
-async def _fetch(backend: Backend, topic: str, after: int, wait: bool) -> list[tuple[int, Heard]]:
-    entries = await backend.call({"do": "publications", "topic": topic, "after": after, "wait": wait})
+async def _fetch(backend: Backend, topic: str, after: Position, wait: bool) -> Page[Heard]:
+    entries = await backend.call(
+        {"do": "publications", "topic": topic, "after": after.place, "cursor": after.cursor, "wait": wait}
+    )
     now, page = time.monotonic(), []
     for entry in entries:
         # A running node of release 0.6 or earlier knows neither the age nor the order.
@@ -119,10 +134,9 @@ async def _fetch(backend: Backend, topic: str, after: int, wait: bool) -> list[t
             published=None if age_ms is None else now - age_ms / 1000,
             late=entry.get("late", False),
             missed=entry.get("missed", 0),
-            run=entry.get("run", ""),
-            count=entry.get("count", 0),
+            is_repeat=entry.get("repeat", False),
         )
-        page.append((heard.place, heard))
+        page.append((Position(heard.place, entry.get("cursor")), heard))
     return page
 
 

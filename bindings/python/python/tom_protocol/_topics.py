@@ -14,7 +14,6 @@ from ._bridge import deadline_after
 from ._closing import Linger
 from ._errors import ClosedError, GoneError, coded
 from ._pages import Pages
-from ._replays import Replays
 from ._subscriptions import Subscription
 from ._waiting import until
 
@@ -59,9 +58,7 @@ class Topic(AsyncIterator[Publication]):
         self._linger = Linger()
         self._pages = Pages(node._started(), topic.feed)
         self._start = topic.start
-        self._last_place = 0
-        self._replays = Replays()
-        self._missed = 0
+        self._has_read = False
 
     def __repr__(self) -> str:
         return f"<Topic {self._name}>"
@@ -82,21 +79,14 @@ class Topic(AsyncIterator[Publication]):
     async def receive(self, *, timeout: float | None = None) -> Publication:
         """Returns the next publication, or raises `TimeoutError` or `ClosedError`. Cancelling it loses none."""
         deadline = deadline_after(timeout)
-        while True:
-            heard = await self._pages.next(deadline)
-            before, self._last_place = self._last_place, heard.place
-            if not _is_same_run(before, heard.place):
-                self._replays.note_restart()
-            self._missed += heard.missed
-            if not self._replays.is_repeat(heard):
-                break
-        missed, start = self._missed, self._start.place
-        self._missed = 0
-        if not before and start is not None and _is_same_run(start, heard.place):
+        while (heard := await self._pages.next(deadline)).is_repeat:
+            pass
+        missed, start = heard.missed, self._start.place
+        is_first, self._has_read = not self._has_read, True
+        if is_first and start is not None and _is_same_run(start, heard.place):
             missed = heard.place - start - 1
         age = None if heard.published is None else time.monotonic() - heard.published
-        late = self._replays.take(heard)
-        return Publication(publisher=heard.publisher, data=heard.data, age=age, late=late, missed=missed)
+        return Publication(publisher=heard.publisher, data=heard.data, age=age, late=heard.late, missed=missed)
 
     async def peers(self) -> int:
         """How many subscribers this node exchanges publications with. While it is 0, no other node gets them."""

@@ -692,18 +692,21 @@ class _PublicationsRequest(TypedDict):
 class PublicationsRequest(_PublicationsRequest, TypedDict, total=False):
     """Returns a topic's next publications in the order of arrival, including this node's own."""
     after: int  # The `place` of the last publication that you have seen. Default: 0, which starts at the oldest.
+    cursor: Hex | None  # The `cursor` of the last reply. After the node's restart, subscribe again and give it with an `after` of 0: the replay is then compared with what you have had.
     wait: bool  # Whether to wait until there is at least one publication.
 
-class Publication(TypedDict):
-    """A publication in a topic. Each subscriber keeps it for 90 s, or until newer ones need its room."""
+class _Publication(TypedDict):
     age_ms: int  # How many milliseconds ago it was published. The time on its way is by its publisher's clock, in whole seconds.
-    count: int  # The publication's number in its `run`. By these two, a reader knows what comes again after this node's restart.
     hex: Hex  # The publication's bytes.
-    late: bool  # Whether a later publication of its publisher has come before it.
+    late: bool  # Whether a later publication of its publisher has come before it, or may have before the node's restart.
     missed: int  # How many publications are known to be lost just before it: on their way, or because this reader was too slow.
     place: int  # The publication's position in the order of delivery at this node. Give it as `after` to get the later ones.
     publisher: Address  # The address that signed the publication.
-    run: Hex  # It names one subscription of the publisher, or is empty if that is of release 0.6 or earlier.
+    repeat: bool  # Whether the request's `cursor` shows that you have had it. Skip it then.
+
+class Publication(_Publication, TypedDict, total=False):
+    """A publication in a topic. Each subscriber keeps it for 90 s, or until newer ones need its room."""
+    cursor: Hex | None  # Only the last one of a reply has it. Give it to the next request.
 
 PublicationsAnswer: TypeAlias = list[Publication]
 

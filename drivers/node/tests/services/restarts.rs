@@ -9,6 +9,32 @@ use super::{Logged, Person, pair, terminate};
 use crate::common::{Node, SOMEBODY, wait_for_link};
 
 #[test]
+fn a_subscriber_prints_no_replayed_publication_twice() {
+    let (ann, mut ben) = pair();
+    // It keeps Ann's publications for the replay.
+    let _own = Logged::start(&ann.dir, "sub", &["sub", "news"]);
+    let sub = Logged::start(&ben.dir, "sub", &["sub", "news"]);
+    let publish_and_read = |text: &str| {
+        ann.ok(&["pub", "news", text, "--wait", "60"]);
+        let line = sub.command.next().unwrap();
+        let said = [
+            &line["text"],
+            &line["late"],
+            &line["missed"],
+            &line["cursor"],
+        ];
+        assert_eq!(json!(said), json!([text, false, 0, null]));
+    };
+    publish_and_read("before");
+    ben.node.process.kill().unwrap();
+    ben.node.process.wait().unwrap();
+    let flags = ["--listen", "127.0.0.1:0", "--no-lan", "--seed"];
+    ben.node = Node::start(&ben.dir, &[&flags[..], &[&ann.node.peer]].concat());
+    sub.wait_for("the node is back", 1);
+    publish_and_read("after");
+}
+
+#[test]
 fn commands_outlive_a_node_that_is_stopped_or_killed() {
     let (ann, mut ben) = pair();
     let own_server = [env!("CARGO_BIN_EXE_tom"), "--data", ann.dir.text(), "mcp"];

@@ -1,6 +1,5 @@
 //! `tom pub` and `tom sub`. A subscription belongs to its connection, so it ends with the command.
 
-use std::collections::VecDeque;
 use std::env::VarError;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -10,7 +9,7 @@ use clap::Args;
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 use tom::api::reply::Publication;
-use tom::api::{Address, Hex, request};
+use tom::api::{Hex, request};
 
 use super::read::{shown, utf8};
 use crate::shared::control::{Answer, Connection, add_fields, ask, patience};
@@ -84,6 +83,8 @@ pub(crate) struct Topic {
     id: Hex,
     node: Connection,
     subscribe: request::Subscribe,
+    /// The request for what follows the last page.
+    next: request::Publications,
 }
 
 impl Topic {
@@ -107,6 +108,7 @@ impl Topic {
             );
         }
         Ok(Self {
+            next: request::Publications::new(subscription.topic.clone()).wait(true),
             id: subscription.topic,
             node,
             subscribe,
@@ -119,17 +121,20 @@ impl Topic {
         Ok(own.map_or(0, |own| own.peers.into()))
     }
 
-    /// Waits for the publications beyond a place, and adds the field `text` to their JSON.
-    pub(crate) async fn next(&mut self, after: u64) -> anyhow::Result<Vec<Answer<Publication>>> {
-        let next = request::Publications::new(self.id.clone()).after(after);
-        let mut page = self
-            .node
-            .call_with_json(next.wait(true))
-            .await?
-            .into_items();
+    /// Waits for the next publications, and leaves out repeats. Their JSON has the field `text`, and none of the cursor's.
+    pub(crate) async fn next(&mut self) -> anyhow::Result<Vec<Answer<Publication>>> {
+        let page = self.node.call_with_json(self.next.clone()).await?;
+        let mut page = page.into_items();
+        if let Some(last) = page.last() {
+            (self.next.after, self.next.cursor) = (last.place, last.cursor.clone());
+        }
+        page.retain(|publication| !publication.repeat);
         for publication in &mut page {
             let added = json!({ "text": utf8(&publication.hex) });
             add_fields(&mut publication.json, added);
+            if let Some(fields) = publication.json.as_object_mut() {
+                fields.retain(|key, _| key != "cursor" && key != "repeat");
+            }
         }
         Ok(page)
     }
@@ -200,36 +205,6 @@ async fn tell_if_alone(common: &Common, topic: &Hex) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The highest count of each publisher's run that was printed, the latest first.
-#[derive(Default)]
-struct Printed(VecDeque<(Address, Hex, u32)>);
-
-impl Printed {
-    const MAX_RUNS: usize = 1_024;
-
-    /// Returns false for one that a restarted node has got again.
-    fn note(&mut self, publication: &Publication) -> bool {
-        let Publication {
-            publisher,
-            run,
-            count,
-            ..
-        } = publication;
-        if run.0.is_empty() || publication.late {
-            return true;
-        }
-        let at =
-            (self.0.iter()).position(|(other, its_run, _)| other == publisher && its_run == run);
-        let highest = at
-            .and_then(|at| self.0.remove(at))
-            .map(|(.., highest)| highest);
-        self.0.truncate(Self::MAX_RUNS - 1);
-        self.0
-            .push_front((*publisher, run.clone(), highest.unwrap_or(0).max(*count)));
-        highest.is_none_or(|highest| highest < *count)
-    }
-}
-
 fn tell_if_missed(count: u64) {
     if count > 0 {
         let text = format!("publications are missing here: {count}");
@@ -243,24 +218,17 @@ async fn print_all(
     topic: &mut Topic,
     people: &who::Directory,
 ) -> anyhow::Result<()> {
-    let mut after = 0;
-    let mut printed = Printed::default();
     loop {
-        let page = match topic.next(after).await {
+        let page = match topic.next().await {
             Ok(page) => page,
             Err(_) if restart::has_stopped(common, &mut topic.node).await => {
                 topic.node = restart::ask_again(common, &topic.subscribe).await?;
-                after = 0;
+                topic.next.after = 0;
                 continue;
             }
             Err(error) => return Err(error),
         };
         for publication in page {
-            after = publication.place;
-            if !printed.note(&publication) {
-                tell_if_missed(publication.missed);
-                continue;
-            }
             if common.json {
                 say::write(people.json_about(&publication.publisher, &publication.json))?;
             } else {

@@ -96,7 +96,7 @@ impl Tool for ReadTopic {
 
     async fn run(self, server: &Server) -> anyhow::Result<Heard> {
         let mut topic = Topic::join(&server.common, &self.topic, self.secret).await?;
-        let page = timeout(wait(self.wait_s.unwrap_or(USUAL_WAIT_S)), topic.next(0)).await;
+        let page = timeout(wait(self.wait_s.unwrap_or(USUAL_WAIT_S)), topic.next()).await;
         let page = page.unwrap_or_else(|_| Ok(Vec::new()))?;
         let mut budget = Budget::new();
         let publications = page.iter().take(WINDOW).map(|publication| {
