@@ -81,6 +81,8 @@ replies! {
         twin: Option<Address>,
         /// Whether earlier grants are refused until `confirm_grants`, because a revocation may have been lost.
         doubts_grants: bool,
+        /// Whether the node knows whom to dial when it has no link: by an invite, a seed, a kept peer or an earlier run.
+        has_joined: bool,
         /// How many seconds the node's clock is ahead of its neighbours' clocks, or 0 if they agree.
         clock_ahead_s: i64,
         /// The work that the open network has recently given the node.

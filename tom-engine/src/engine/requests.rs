@@ -130,7 +130,7 @@ impl<K: Keys> Engine<K> {
             Request::Outbox(_) => Now(Reply::Outbox(messenger.outbox.list(
                 &mut messenger.base,
                 &messenger.spool,
-                &messenger.network.links,
+                &messenger.network,
                 &messenger.rendezvous,
             ))),
             Request::Recall(request) => {

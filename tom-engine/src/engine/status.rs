@@ -42,6 +42,7 @@ impl<K: Keys> Engine<K> {
         let drops = drops.filter(|drops| drops.count > 0).collect();
         let candidates = self.candidates().iter().map(ToString::to_string).collect();
         let twin = self.twin().map(Address);
+        let has_joined = self.messenger.network.knows_whom_to_dial();
         let doubts_grants = HAS_STREAMS && self.doubts_grants();
         let rendezvous = self.messenger.rendezvous.status(base.now);
         let carriers = &self.messenger.network.carriers;
@@ -64,6 +65,7 @@ impl<K: Keys> Engine<K> {
             candidates,
             twin,
             doubts_grants,
+            has_joined,
             clock_ahead_s: base.node.clock_ahead(),
             role: base.node.role().into(),
             score: base.node.score().into(),

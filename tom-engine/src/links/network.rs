@@ -106,6 +106,13 @@ impl<K: Keys> Network<K> {
         self.candidates.as_deref().unwrap_or_default()
     }
 
+    /// Whether it has an invite, a seed, a kept peer or a peer of an earlier run.
+    pub(crate) fn knows_whom_to_dial(&self) -> bool {
+        self.dialer.keeps_any()
+            || self.seeker.seeds().next().is_some()
+            || self.seeker.remembered().next().is_some()
+    }
+
     /// A link without an IP address does not show that strangers can dial this node's addresses. Spec GST-11.
     pub(crate) fn discount_dial(&self, base: &mut Base<K>, peer: &tom_core::identity::PublicKey) {
         if !cfg!(target_family = "wasm") && !self.candidates().is_empty() {

@@ -15,7 +15,7 @@ use tom_core::wire::{MessageId, Reference};
 use super::waits::{self, Way};
 use crate::api::{Event, reply};
 use crate::base::Base;
-use crate::links::Links;
+use crate::links::Network;
 use crate::order::Numbering;
 use crate::rendezvous::Rendezvous;
 use crate::sorted::{SortedMap, SortedSet};
@@ -167,18 +167,20 @@ impl Outbox {
         &self,
         base: &mut Base<K>,
         spool: &MaybeSpool,
-        links: &Links,
+        network: &Network<K>,
         rendezvous: &Rendezvous,
     ) -> Vec<reply::Unsettled> {
         let now = base.time().as_secs();
-        let mut known = links.peers();
+        let mut known = network.links.peers();
         let has_link = !known.is_empty();
         known.extend(base.node.known_peers().iter().map(|peer| peer.key));
         let known = SortedSet::from_iter(known);
+        let knows_whom_to_dial = network.knows_whom_to_dial();
         let mut listed = Vec::new();
         for message in self.unsettled(base, spool) {
             let search = rendezvous.progress_with(base.now, &message.to);
             let way = match (has_link, known.contains(&message.to)) {
+                (false, _) if knows_whom_to_dial => Way::NoAnswer,
                 (false, _) => Way::NoLink,
                 (true, false) => Way::Unknown,
                 (true, true) => Way::Known,

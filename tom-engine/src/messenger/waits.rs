@@ -11,12 +11,16 @@ use crate::rendezvous::Progress;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Way {
     NoLink,
+    /// It has no link either, but has joined somebody.
+    NoAnswer,
     /// No link goes to the recipient, and the open network has not told of it.
     Unknown,
     Known,
 }
 
 const NO_LINK: &str = "this node has no link to any other; join by an invite";
+const NO_ANSWER: &str =
+    "this node has no link to any other, since nobody whom it has joined answers";
 const NO_WAY: &str = "no way to its recipient is known; they may be away, or you need their invite";
 
 /// What no link would mend comes first. A key is named only if the message could leave with it.
@@ -47,8 +51,12 @@ pub(super) fn explain(
     if let Some(progress) = search.filter(|_| needs_peer) {
         return progress.explain();
     }
-    if way == Way::NoLink && (needs_peer || wait == Wait::Window) {
+    let needs_link = needs_peer || wait == Wait::Window;
+    if needs_link && way == Way::NoLink {
         return (Code::AwaitsRoute, NO_LINK);
+    }
+    if needs_link && way == Way::NoAnswer {
+        return (Code::AwaitsRoute, NO_ANSWER);
     }
     match wait {
         Wait::PairKey if pair.peer_is_classical => (

@@ -162,7 +162,7 @@ impl Homes {
         let outbox = messenger.outbox.list(
             &mut messenger.base,
             &messenger.spool,
-            &messenger.network.links,
+            &messenger.network,
             &messenger.rendezvous,
         );
         outbox[0].code

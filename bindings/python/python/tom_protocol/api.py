@@ -1056,6 +1056,7 @@ class _Status(TypedDict):
     doubts_grants: bool  # Whether earlier grants are refused until `confirm_grants`, because a revocation may have been lost.
     drops: list[DropCount]  # How often the node has dropped input, for each reason.
     handle: str  # The node's handle, which is a short hash of its address.
+    has_joined: bool  # Whether the node knows whom to dial when it has no link: by an invite, a seed, a kept peer or an earlier run.
     links: list[LinkStatus]  # The node's live links, except those over a radio.
     name: str | None  # The name that the node claims in the open network.
     network: Network  # The node's place in the open network. Outside that network, all figures are zero.

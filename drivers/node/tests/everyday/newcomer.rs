@@ -29,6 +29,9 @@ fn naming_by_an_invite_joins_the_running_node_also_after_it_is_killed() {
     let two = format!("I am {}, and Ann is {invite}", ok(&ben, &["invite"]));
     let (code, _, err) = ben.run(&["name", "Ann", &two]);
     assert!(code == 2 && err.contains("several people"), "{err}");
+    let (code, _, err) = ann.run(&["name", "Ben", &invite]);
+    assert!(code == 2 && err.contains("own invite"), "{err}");
+    assert_eq!(ok(&ann, &["names"]), "");
     ok(&ben, &["name", "Ann", &format!("Join me: {invite}.")]);
     wait_for("the link", || {
         summary(&ann).starts_with("connected  yes, to 1 node\n")
@@ -44,7 +47,9 @@ fn naming_by_an_invite_without_a_node_leaves_the_way_for_the_next() {
     let [ann, ben] = ["ann", "ben"].map(Dir::new);
     let _ann_node = Node::start(&ann, &ALONE);
     let invite = ok(&ann, &["invite"]);
-    ok(&ben, &[&["name", "Ann", &invite], &LOCAL[..]].concat());
+    ok(&ben, &[&["name", "Ann", &invite], &ALONE[..]].concat());
+    let config = std::fs::read_to_string(ben.path().join("config.toml")).unwrap();
+    assert!(config.contains("no-lan = true"), "{config}");
     ok(
         &ben,
         &[&["send", "--wait", "60", "Ann", "hello"], &LOCAL[..]].concat(),
@@ -99,6 +104,47 @@ fn a_waiting_message_and_the_status_name_what_is_missing() {
     ok(&ann, &["listen", "--count", "1"]);
     wait_for("rest", || {
         summary(&ann).ends_with("waiting    nothing\nto do      nothing")
+    });
+}
+
+#[test]
+fn the_status_asks_for_no_invite_once_somebody_absent_is_joined() {
+    let [ann, ben] = ["ann", "ben"].map(Dir::new);
+    let ann_node = Node::start(&ann, &ALONE);
+    let invite = ok(&ann, &["invite"]);
+    drop(ann_node);
+    let mut ben_node = Node::start(&ben, &ALONE);
+    ok(&ben, &["name", "Ann", &invite]);
+    ben.run(&["send", "--no-wait", "Ann", "hi"]);
+    for _ in ["this run", "the next"] {
+        let said = summary(&ben);
+        assert!(said.contains("nobody whom it has joined answers"), "{said}");
+        assert!(said.contains("to do      wait for those"), "{said}");
+        assert!(!said.contains("join somebody"), "{said}");
+        drop(ben_node);
+        ben_node = Node::start(&ben, &ALONE);
+    }
+}
+
+#[test]
+fn the_status_counts_the_files_that_a_command_has_yet_to_offer() {
+    let [ann, ben, files] = ["ann", "ben", "files"].map(Dir::new);
+    let _nodes = [&ann, &ben].map(|dir| Node::start(dir, &ALONE));
+    std::fs::create_dir_all(files.path()).unwrap();
+    let paths: Vec<String> = (0..40).map(|it| format!("{}/{it}", files.text())).collect();
+    for path in &paths {
+        std::fs::write(path, path).unwrap();
+    }
+    let invite = ok(&ann, &["invite"]);
+    let mut send = tom();
+    send.args(["--data", ben.text(), "send", &invite, "--file"]);
+    send.args(paths).stderr(std::process::Stdio::null());
+    let _sending = Window {
+        process: send.spawn().unwrap(),
+        dir: files,
+    };
+    wait_for("the count", || {
+        summary(&ben).contains("waiting    32 outgoing files, 8 more if")
     });
 }
 

@@ -18,6 +18,7 @@ answers! {
         links: Vec<Link>,
         twin: Option<String>,
         doubts_grants: bool,
+        has_joined: bool,
         clock_ahead_s: i64,
         role: Option<String>,
         score: Score,

@@ -86,6 +86,10 @@ pub(crate) struct Dialer {
 }
 
 impl Dialer {
+    pub(super) const fn keeps_any(&self) -> bool {
+        !self.kept.is_empty()
+    }
+
     pub(crate) const fn new(config: &Config) -> Self {
         Self {
             transport: config.transport,

@@ -12,7 +12,7 @@ use crate::shared::control::Connection;
 use crate::shared::host::Host;
 use crate::shared::output::say;
 use crate::shared::people::who::{self, Who};
-use crate::shared::{Common, DONE, Join, WrongInput};
+use crate::shared::{Common, DONE, Join, WrongInput, unlock};
 
 #[derive(Debug, Args)]
 pub(crate) struct NameArgs {
@@ -49,6 +49,11 @@ pub(crate) async fn name(common: &Common, args: &NameArgs) -> anyhow::Result<u8>
     let address = who.address;
     if has_invite_of_another(person, &address) {
         let why = "that text has the invites of several people; give only one";
+        return Err(WrongInput(why.into()).into());
+    }
+    if who.invite.is_some() && unlock::address_in_folder(common) == Some(address) {
+        let why = "that is this node's own invite; give it to them, or ask for what their `tom invite` prints. To name \
+                   yourself, give what `tom id` prints";
         return Err(WrongInput(why.into()).into());
     }
     if who.invite.is_none() {

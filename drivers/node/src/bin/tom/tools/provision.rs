@@ -120,7 +120,7 @@ pub(crate) fn run(common: &Common, args: &ProvisionArgs) -> anyhow::Result<u8> {
     let mut room = [0; Page::LONG_LEN];
     let bytes = page.write(&mut room);
     std::fs::write(&args.file, bytes).with_context(|| format!("cannot write {file}"))?;
-    if own_address(common) != Some(recipient) {
+    if unlock::address_in_folder(common) != Some(recipient) {
         let text = format!(
             "the owner is not this node, so only {recipient} can command or move a device with this page; \
              --to names the owner"
@@ -135,16 +135,6 @@ pub(crate) fn run(common: &Common, args: &ProvisionArgs) -> anyhow::Result<u8> {
     let json = json!({ "file": file.to_string(), "bytes": bytes.len(), "owner": owner });
     common.report(json, text);
     Ok(DONE)
-}
-
-/// `None`: the data directory has no identity, and gets none for this.
-fn own_address(common: &Common) -> Option<tom::Address> {
-    let dir = common.dir().ok()?;
-    if let Some(locked) = unlock::locked_identity(&dir).ok()? {
-        return Some(locked.address());
-    }
-    let file = Some(dir.join("identity")).filter(|file| file.exists())?;
-    Some(tom::Identity::load_or_create(&file).ok()?.address())
 }
 
 /// Somebody may name the firmware's image, in the belief that the page is added to it.

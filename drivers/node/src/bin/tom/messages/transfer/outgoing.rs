@@ -1,5 +1,7 @@
 //! The transfers that this node sends, for `tom outbox` and `tom recall`.
 
+use std::collections::BTreeMap;
+
 use serde_json::json;
 use tom::api::reply::Transfer;
 use tom::api::request;
@@ -26,6 +28,20 @@ pub(crate) async fn to_others(node: &mut Connection) -> anyhow::Result<Vec<Answe
         transfers.retain(|transfer| transfer.peer.to_string() != own);
     }
     Ok(transfers)
+}
+
+/// How many more are announced to the recipients of those under way. `tom send` hands the node only a few at a time.
+pub(crate) async fn announced(node: &mut Connection) -> u64 {
+    let all = node.call(request::Transfers::new()).await;
+    let mut by_recipient = BTreeMap::<_, (bool, u32)>::new();
+    for transfer in all.iter().flatten().filter(|it| it.outgoing) {
+        let (is_active, more) = by_recipient.entry(transfer.peer.0).or_default();
+        *is_active |= is_under_way(transfer);
+        // The newest comes last.
+        *more = transfer.more;
+    }
+    let active = by_recipient.values().filter(|(is_active, _)| *is_active);
+    active.map(|(_, more)| u64::from(*more)).sum()
 }
 
 /// Lists them, and returns their number. JSON goes to stderr, since programs take each line of stdout for a message.

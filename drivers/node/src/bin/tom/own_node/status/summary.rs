@@ -102,6 +102,8 @@ pub(super) struct Summary {
     /// Not asked for while further messages wait in the store, since listing thousands takes seconds.
     outbox: Vec<Unsettled>,
     outgoing_files: usize,
+    /// Those that follow them, and that their sender has not handed to the node yet.
+    announced_files: u64,
 }
 
 fn counted(count: usize, thing: &str) -> String {
@@ -132,6 +134,7 @@ impl Summary {
             offers: waiting::news(common, node, &mut announcer).await?,
             outbox,
             outgoing_files: outgoing::to_others(node).await?.len(),
+            announced_files: outgoing::announced(node).await,
         })
     }
 
@@ -171,6 +174,12 @@ impl Summary {
         if self.outgoing_files > 0 {
             parts.push(counted(self.outgoing_files, "outgoing file"));
         }
+        if self.announced_files > 0 {
+            let count = self.announced_files;
+            parts.push(format!(
+                "{count} more if the program that sends them still runs"
+            ));
+        }
         if in_store(status) > 0 {
             parts.push(format!(
                 "at least {}",
@@ -201,7 +210,11 @@ impl Summary {
         let is_sending = !self.outbox.is_empty() || in_store(status) > 0 || self.outgoing_files > 0;
         let others = [
             (
-                is_alone,
+                is_alone && status.has_joined,
+                "wait for those whom you have joined, who do not answer; if they are online, ask for a new invite",
+            ),
+            (
+                is_alone && !status.has_joined,
                 "join somebody with `tom name NAME INVITE`, or give them what `tom invite` prints",
             ),
             (

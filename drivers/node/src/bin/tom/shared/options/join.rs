@@ -44,6 +44,10 @@ pub(crate) struct Join {
     /// Find nodes in the local network, and be found there
     #[arg(long, help_heading = headings::JOINING)]
     lan: bool,
+    /// Never search the local network. By default `tom node` starts to when a peer does not answer, unless it has
+    /// --closed, --advertise or only --peer. From then on everybody in that network can see its address and port
+    #[arg(long, conflicts_with = "lan", help_heading = headings::JOINING)]
+    pub(super) no_lan: bool,
     /// Meet contacts and invited people through the BitTorrent DHT, so that two homes need no relay. Its nodes see that
     /// two IP addresses share a record. It holds for later starts too
     #[arg(long, hide = tom::flavour::ROUTER, help_heading = headings::JOINING)]
@@ -125,6 +129,7 @@ impl Join {
             && self.seeds.is_empty()
             && self.invites.is_empty()
             && !self.lan
+            && !self.no_lan
             && !self.public
             && !self.closed
             && !self.contacts_only
@@ -138,7 +143,7 @@ impl Join {
         }
         let mut text = format!(
             "a node runs with the files in {} and does this; leave out --peer, --seed, --join, \
-             --lan, --public, --closed, --contacts-only, --ipv6-only, --no-port-mapping, --no-relay, --strict, \
+             --lan, --no-lan, --public, --closed, --contacts-only, --ipv6-only, --no-port-mapping, --no-relay, --strict, \
              --hybrid-only, --no-slow-strangers, --name, --listen and --advertise, or give --data another directory",
             dir.display()
         );

@@ -25,10 +25,6 @@ enum Medium {
 pub(crate) struct NodeArgs {
     #[command(flatten)]
     pub(crate) join: Join,
-    /// Never search the local network. By default the node starts to when a peer does not answer, unless it has
-    /// --closed, --advertise or only --peer. From then on everybody in that network can see its address and port
-    #[arg(long, conflicts_with = "lan", help_heading = headings::JOINING)]
-    no_lan: bool,
     /// A name of this machine in the DNS, for its invites. Can be repeated
     #[arg(long = "host", value_name = "NAME[:PORT]", value_parser = super::addresses::host)]
     #[arg(help_heading = headings::LINKS)]
@@ -139,7 +135,7 @@ pub(crate) fn builder(args: &NodeArgs, dir: &std::path::Path) -> anyhow::Result<
     }
     #[cfg(feature = "lan")]
     {
-        builder = builder.lan_when_alone(!args.no_lan);
+        builder = builder.lan_when_alone(!args.join.no_lan);
     }
     let quic = args.has_quic();
     builder = builder.quic(quic).noise_beside_quic(args.link.is_empty());

@@ -124,6 +124,16 @@ pub(crate) fn locked_identity(dir: &Path) -> anyhow::Result<Option<LockedIdentit
     }
 }
 
+/// `None`: the data directory has no identity, and gets none for this.
+pub(crate) fn address_in_folder(common: &Common) -> Option<tom::Address> {
+    let dir = common.dir().ok()?;
+    if let Some(locked) = locked_identity(&dir).ok()? {
+        return Some(locked.address());
+    }
+    let file = Some(dir.join("identity")).filter(|file| file.exists())?;
+    Some(tom::Identity::load_or_create(&file).ok()?.address())
+}
+
 /// Opens the data folder for a command, if it is locked and the command needs it.
 pub(crate) fn open_for(common: &Common) -> anyhow::Result<()> {
     let (Some((name, own)), Ok(dir)) = (common.given.subcommand(), common.dir()) else {
