@@ -53,8 +53,8 @@ class Contender:
         except FAULTS as error:
             self.fault = f"{type(error).__name__}: {error}"
 
-    def row(self, window: int) -> Row:
-        what = f"200 B over a relay, {window} in flight"
+    def row(self, path: str, window: int) -> Row:
+        what = f"200 B {path}, {window} in flight"
         if self.fault:
             return Row(what, self.name, fault=self.fault)
         # The first turn warms up.
@@ -87,6 +87,18 @@ def sockets() -> Iterator[Row]:
     return take_turns(contenders)
 
 
+def direct() -> Iterator[Row]:
+    iroh = f"iroh {programs.IROH}"
+    contenders = [
+        Contender(f"{iroh}, a stream each", lambda it: it.start_ends([programs.iroh(), "streams"]), 4_000),
+        Contender(f"{iroh}, one stream", lambda it: it.start_ends([programs.iroh(), "frames"]), 4_000),
+        Contender("the crate `tom`", lambda it: it.start_ends([programs.library()]), 4_000),
+        Contender("`tom node --no-store`", lambda it: it.start_toms(programs.tom(), "--no-store", relayed=False), 2_000),
+        Contender("`tom node`", lambda it: it.start_toms(programs.tom(), relayed=False), 2_000),
+    ]
+    return take_turns(contenders, "on a direct link")
+
+
 def versions(others: list[Path]) -> Iterator[Row]:
     def contender(tom: Path, *flags: str) -> Contender:
         name = "this checkout" if tom == programs.tom() else tom.name
@@ -97,7 +109,7 @@ def versions(others: list[Path]) -> Iterator[Row]:
             yield replace(row, what=f"{row.what}, {remark}")
 
 
-def take_turns(contenders: list[Contender]) -> Iterator[Row]:
+def take_turns(contenders: list[Contender], path: str = "over a relay") -> Iterator[Row]:
     try:
         for window in (None, *WINDOWS * (ROUNDS + 1)):
             for contender in contenders:
@@ -106,7 +118,7 @@ def take_turns(contenders: list[Contender]) -> Iterator[Row]:
         for contender in contenders:
             contender.network.end()
     for window in WINDOWS:
-        yield from (contender.row(window) for contender in contenders if window in contender.windows)
+        yield from (contender.row(path, window) for contender in contenders if window in contender.windows)
 
 
 def core() -> Iterator[Row]:
@@ -173,7 +185,7 @@ def folders() -> Iterator[Row]:
 
 
 def main() -> bool:
-    parts = {part.__name__: part for part in (sockets, core, stores, files, folders)}
+    parts = {part.__name__: part for part in (sockets, direct, core, stores, files, folders)}
     parser = argparse.ArgumentParser("python3 -m checks.beside", description=__doc__)
     choice = parser.add_mutually_exclusive_group()
     choice.add_argument("--only", choices=parts, help="measure one part (default: sockets and core)")

@@ -3,6 +3,8 @@
 relay                 says where it is, ends with its input
 sink RELAY            says who it is; for each line: how many different messages came
 source RELAY SINK     says "ready"; for each "WINDOW COUNT": sends so many, says COUNT when all are proven
+
+Without RELAY, the source links to the sink directly.
 """
 
 import json
@@ -23,7 +25,8 @@ PATIENCE = 60
 
 
 def spawn(*command: str | Path) -> Process:
-    return Process(*command, patience_s=PATIENCE, env={"BESIDE": str(HOMES)})
+    # The library would otherwise run with the user's own identity.
+    return Process(*command, patience_s=PATIENCE, env={"BESIDE": str(HOMES), "XDG_DATA_HOME": str(HOMES)})
 
 
 def cpu_seconds(process: Process) -> float:
@@ -62,30 +65,34 @@ class Network:
         self.processes.append(spawn(*command))
         return self.processes[-1]
 
-    def start_ends(self, command: Sequence[str | Path], relay: str) -> None:
-        self.sink = self.start(*command, "sink", relay)
-        self.source = self.start(*command, "source", relay, self.sink.next_line())
+    def start_ends(self, command: Sequence[str | Path], *relay: str) -> None:
+        self.sink = self.start(*command, "sink", *relay)
+        self.source = self.start(*command, "source", *relay, self.sink.next_line())
         self.source.next_line()
 
     def start_three(self, *command: str | Path) -> None:
         self.start_ends(command, self.start(*command, "relay").next_line())
 
-    def start_toms(self, tom: Path, *flags: str) -> None:
-        """Three nodes of the open network. The ends advertise no address, which keeps their messages on the relay."""
+    def start_toms(self, tom: Path, *flags: str, relayed: bool = True) -> None:
+        """Nodes of the open network. Those that join advertise no address, which keeps messages on the relay."""
         client = programs.peer("local_api")
         local = ["--listen", "127.0.0.1:0", "--no-lan", "--no-port-mapping", *flags]
         home = Path(tempfile.mkdtemp(dir=HOMES))
-        folders = [home / name for name in "rab"]
-        relay = json.loads(self.start(tom, "--json", "--data", folders[0], "node", *local).next_line())["ready"]
-        joins = ["--seed", relay["peer"], "--advertise", "none"]
-        ends = [self.start(tom, "--json", "--data", folder, "node", *local, *joins) for folder in folders[1:]]
-        _, b = (json.loads(end.next_line())["ready"]["address"] for end in ends)
-        self.sink = self.start(client, "sink", folders[2] / "control")
-        self.source = self.start(client, "source", folders[1] / "control", b)
+
+        def start_node(name: str, *joins: str) -> dict[str, str]:
+            node = self.start(tom, "--json", "--data", home / name, "node", *local, *joins)
+            return dict(json.loads(node.next_line())["ready"])
+
+        first = start_node("r" if relayed else "b")
+        joins = ["--seed", first["peer"], "--advertise", "none"]
+        start_node("a", *joins)
+        b = start_node("b", *joins) if relayed else first
+        self.sink = self.start(client, "sink", home / "b/control")
+        self.source = self.start(client, "source", home / "a/control", b["address"])
         self.sink.next_line()
         self.source.next_line()
         self.turn(1, 100)
-        if len(json.loads(programs.output(tom, "--json", "--data", folders[1], "status"))["links"]) != 1:
+        if len(json.loads(programs.output(tom, "--json", "--data", home / "a", "status"))["links"]) != 1:
             raise ValueError("there is a way past the relay")
 
     def start_nats(self, server: str, setting: str) -> None:

@@ -14,6 +14,7 @@ OWN = TARGET / "beside"
 RNS = "1.5.7"
 SENDME = "0.37.1"
 WORMHOLE = "0.24.0"
+IROH = "1.4.1"
 IROH_GOSSIP = "0.101.0"
 RELEASE = "4d8f416b"
 
@@ -46,6 +47,12 @@ def library() -> Path:
 def peer(name: str) -> Path:
     output("cargo", "build", "--release", "--quiet", "--locked", "--target-dir", OWN / "peers", cwd=HERE / "peers")
     return OWN / "peers/release" / name
+
+
+@cache
+def iroh() -> Path:
+    output("cargo", "build", "--release", "--quiet", "--locked", "--target-dir", OWN / "iroh", cwd=HERE / "iroh")
+    return OWN / "iroh/release/beside-iroh"
 
 
 def release() -> Path:

@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use anyhow::{Context, Result, bail, ensure};
 use futures_util::future::try_join_all;
 use tokio::io::{AsyncBufReadExt, BufReader, Lines, Stdin};
-use tom::{Address, Builder, Client, Connectivity};
+use tom::{Address, Builder, Client, Connectivity, Peer};
 
 const MESSAGE_LEN: usize = 200;
 
@@ -30,15 +30,24 @@ fn requests() -> Lines<BufReader<Stdin>> {
     BufReader::new(tokio::io::stdin()).lines()
 }
 
+fn with_socket(node: &Client) -> String {
+    format!("{}@{}", node.address(), node.local_addr())
+}
+
+fn address_alone(node: &Client) -> String {
+    node.address().to_string()
+}
+
 async fn relay() -> Result<()> {
     let node = on_loopback().start().await?;
-    println!("{}@{}", node.address(), node.local_addr());
+    println!("{}", with_socket(&node));
     requests().next_line().await?;
     Ok(())
 }
 
-async fn sink(node: Client) -> Result<()> {
-    println!("{}", node.address());
+/// `name` is what the source needs to reach it.
+async fn sink(node: Client, name: fn(&Client) -> String) -> Result<()> {
+    println!("{}", name(&node));
     let mut requests = requests();
     let mut messages = node.messages();
     let mut seen = BTreeSet::new();
@@ -90,8 +99,10 @@ async fn main() -> Result<()> {
     let args: Vec<&str> = args.iter().map(String::as_str).collect();
     match args[..] {
         ["relay"] => relay().await,
-        ["sink", relay] => sink(start_behind(relay).await?).await,
+        ["sink", relay] => sink(start_behind(relay).await?, address_alone).await,
         ["source", relay, to] => source(start_behind(relay).await?, to.parse()?).await,
-        _ => bail!("relay, sink RELAY or source RELAY SINK"),
+        ["sink"] => sink(on_loopback().start().await?, with_socket).await,
+        ["source", sink] => source(start_behind(sink).await?, sink.parse::<Peer>()?.address).await,
+        _ => bail!("relay, sink [RELAY] or source [RELAY] SINK"),
     }
 }
