@@ -1,8 +1,8 @@
 //! Incoming messages, and the inbox where they wait until the application confirms them.
 //!
 //! Without a store, the sender gets its proof when the application confirms the message. With a store, it gets the
-//! proof once the message is durable, and the message is still here after a crash. The engine bounds the inbox and
-//! refuses messages while it is full.
+//! proof once the message is durable or [handled](Held::take_handled), and an unconfirmed message is still here after
+//! a crash. The engine bounds the inbox and refuses messages while it is full.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -151,8 +151,17 @@ pub(crate) struct Inbox {
 #[derive(Debug)]
 pub(crate) struct Confirmed {
     pub(crate) id: DeliveryId,
-    /// Notified once the confirmation is durable.
-    pub(crate) gone: Option<oneshot::Sender<Durable>>,
+    pub(crate) how: Taken,
+}
+
+/// How a message was confirmed.
+#[derive(Debug)]
+pub(crate) enum Taken {
+    /// The program may have yet to handle it.
+    InMemory,
+    /// The same, and somebody waits until the confirmation is durable.
+    ForGood(oneshot::Sender<Durable>),
+    Handled,
 }
 
 /// A port, and one sender or all others.
@@ -217,8 +226,8 @@ impl Inbox {
         self.arrived.notify_waiters();
     }
 
-    pub(crate) fn confirm(&self, id: DeliveryId, gone: Option<oneshot::Sender<Durable>>) {
-        lock(&self.inner).confirmed.push(Confirmed { id, gone });
+    pub(crate) fn confirm(&self, id: DeliveryId, how: Taken) {
+        lock(&self.inner).confirmed.push(Confirmed { id, how });
         self.pump.wake();
     }
 }
@@ -272,8 +281,8 @@ impl Messages {
         self.next_held().await.map(Held::take)
     }
 
-    /// Returns the next message without confirming it. Save it, then call [`Held::take`]: a crash in between repeats
-    /// the message instead of losing it. Safe to cancel.
+    /// Returns the next message without confirming it. Save it, then call [`Held::take_handled`]: a crash in between
+    /// repeats the message instead of losing it. Safe to cancel.
     pub async fn next_held(&mut self) -> Option<Held> {
         let inbox = &self.stream.inbox;
         loop {
@@ -312,7 +321,13 @@ impl Held {
     /// Confirms that the application has the message safely. Spec DRV-12.
     #[must_use]
     pub fn take(self) -> Message {
-        self.confirm(None)
+        self.confirm(Taken::InMemory)
+    }
+
+    /// Confirms a message that the program has finished with, so that no crash can lose it. Its proof does not wait for
+    /// the [store](crate::Builder::store), and while messages are handled within 10 ms, most are never written there.
+    pub fn take_handled(self) {
+        self.confirm(Taken::Handled);
     }
 
     /// Confirms the message and waits until the [store](crate::Builder::store) has recorded that. If the process is
@@ -323,15 +338,15 @@ impl Held {
     /// is confirmed all the same.
     pub async fn take_for_good(self) -> Result<Message, Error> {
         let (gone, sure) = oneshot::channel();
-        let message = self.confirm(Some(gone));
+        let message = self.confirm(Taken::ForGood(gone));
         sure.await.map_err(|_| Error::Stopped)??;
         Ok(message)
     }
 
     #[expect(clippy::expect_used, reason = "there is a message until this call")]
-    fn confirm(mut self, gone: Option<oneshot::Sender<Durable>>) -> Message {
+    fn confirm(mut self, how: Taken) -> Message {
         let message = self.message.take().expect("a held message");
-        self.inbox.confirm(message.id, gone);
+        self.inbox.confirm(message.id, how);
         message
     }
 }
@@ -359,3 +374,6 @@ impl Drop for Held {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

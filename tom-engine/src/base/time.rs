@@ -141,6 +141,7 @@ impl<K: Keys> Base<K> {
                 version: 1,
                 expires: None,
                 bytes: record.into(),
+                may_linger: false,
             });
         }
     }

@@ -14,7 +14,7 @@ use crate::Port;
 use crate::api::reply::Queues;
 use crate::api::{RequestError, RequestId};
 use crate::context::Context;
-use crate::messenger::{Caller, Submission};
+use crate::messenger::{Caller, Proof, Submission};
 use crate::spool::Spool;
 
 /// When a message is accepted.
@@ -118,11 +118,25 @@ impl<K: Keys> Engine<K> {
     /// # Errors
     /// No unconfirmed message has this id.
     pub fn confirm(&mut self, now: Instant, id: DeliveryId) -> Result<(), Refusal> {
+        self.confirm_as(now, id, Proof::OnceStored)
+    }
+
+    /// Like [`confirm`](Self::confirm), for a message that the program has finished with. Its proof then needs no
+    /// record. Never call it on the program's behalf. Spec DRV-48.
+    ///
+    /// # Errors
+    /// No unconfirmed message has this id.
+    #[doc(hidden)]
+    pub fn confirm_handled(&mut self, now: Instant, id: DeliveryId) -> Result<(), Refusal> {
+        self.confirm_as(now, id, Proof::AtOnce)
+    }
+
+    fn confirm_as(&mut self, now: Instant, id: DeliveryId, proof: Proof) -> Result<(), Refusal> {
         self.advance(now);
         watched!(self.watch => confirmed(id));
         let messenger = &mut self.messenger;
         let is_charged = messenger.inbound().is_charged(id);
-        messenger.confirm(id)?;
+        messenger.confirm(id, proof)?;
         if is_charged {
             messenger.pacing.note_taken(messenger.base.now, id.sender);
         }

@@ -5,6 +5,7 @@ use tom_core::identity::Keys;
 use tom_core::time::{Instant, Span, UnixTime};
 
 use super::Engine;
+use crate::messenger::Proof;
 use crate::pacing::Counted;
 use crate::store_key::{BadRecord, Kind};
 use crate::{FileAnswer, FileError, HAS_STREAMS, StoreKey};
@@ -143,7 +144,7 @@ impl<K: Keys> Engine<K> {
         self.messenger.base.outputs.note_stored(key, version, ok);
         if HAS_STREAMS {
             while let Some(notice) = self.messenger.base.outputs.take_stored_notice() {
-                let _may_have_expired = self.messenger.confirm(notice);
+                let _may_have_expired = self.messenger.confirm(notice, Proof::OnceStored);
             }
             self.rooms.groups.on_stored(&mut self.messenger, key, ok);
         }

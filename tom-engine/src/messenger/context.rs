@@ -10,8 +10,8 @@ use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::port::PortHeader;
 use tom_core::wire::{MessageId, Reference};
 
-use super::Messenger;
 use super::path::PeerPath;
+use super::{Messenger, Proof};
 use crate::api::Id;
 use crate::contacts::ContactList;
 use crate::context::{Context, Live, News, Reach};
@@ -148,7 +148,7 @@ impl<K: Keys> Context for Messenger<K> {
     }
 
     fn confirm(&mut self, id: DeliveryId) {
-        let _is_in_the_inbox = Self::confirm(self, id);
+        let _is_in_the_inbox = Self::confirm(self, id, Proof::OnceStored);
     }
 
     fn confirm_live(&mut self, id: DeliveryId) {

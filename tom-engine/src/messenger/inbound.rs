@@ -45,6 +45,9 @@ impl<K: Keys> Inbound<'_, K> {
                 .note_arrived(message.from, Some(message.id), message.payload);
             return;
         }
+        if !message.in_session {
+            self.records.note_zero_rtt(message.id);
+        }
         let version = self.restored.take_version(&message.id.to_bytes());
         if self.records.is_redelivery(message.id) {
             return;

@@ -21,6 +21,7 @@
 //! | `outbox.rs`, `waits.rs` | `Outbox` | the ids and ages of outgoing messages, and what each waits for |
 //! | `unkept.rs` | `UnkeptTimer` | the timer for messages that find no holder |
 //! | `records.rs`, `confirmed.rs` | `Records` | how far restoring has come, and the confirmations |
+//! | `prompt.rs` | `PromptReader` | which port's messages are handled before the disk has them |
 //! | `ends.rs` | `Ends` | when the core's records may be removed |
 //! | `restored.rs` | `RestoredInbox` | the received messages that were read back, until all have come |
 //! | `anchors.rs`, `deposit.rs`, `retry.rs` | `Anchors`, `Deposits`, `RetryDials` | requests that wait |
@@ -41,6 +42,7 @@ mod links;
 mod outbox;
 mod path;
 mod peering;
+mod prompt;
 mod receive;
 mod records;
 mod requests;
@@ -82,6 +84,7 @@ use deposit::Deposits;
 use inbound::Inbound;
 use outbox::Outbox;
 use peering::Peering;
+pub(crate) use records::Proof;
 use records::Records;
 use restored::RestoredInbox;
 use retry::RetryDials;

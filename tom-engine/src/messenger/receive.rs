@@ -5,7 +5,7 @@ use tom_core::error::Refusal;
 use tom_core::identity::Keys;
 use tom_core::time::Span;
 
-use super::Messenger;
+use super::{Messenger, Proof};
 use crate::Port;
 use crate::api::Event;
 use crate::ports::Ports;
@@ -24,11 +24,11 @@ impl<K: Keys> Messenger<K> {
     }
 
     /// The application has a message safely. Spec DRV-12.
-    pub(crate) fn confirm(&mut self, id: DeliveryId) -> Result<(), Refusal> {
+    pub(crate) fn confirm(&mut self, id: DeliveryId, proof: Proof) -> Result<(), Refusal> {
         if self.confirm_spooled(id) {
             return Ok(());
         }
-        match self.records.confirm(&mut self.base, id)? {
+        match self.records.confirm(&mut self.base, id, proof)? {
             Some(answer) => self.feed_or_defer(answer),
             None => Ok(()),
         }
@@ -40,7 +40,7 @@ impl<K: Keys> Messenger<K> {
             return false;
         };
         // It fails for one that has come twice.
-        if let Ok(Some(answer)) = self.records.confirm(&mut self.base, id) {
+        if let Ok(Some(answer)) = self.records.confirm(&mut self.base, id, Proof::OnceStored) {
             let _delivered_again_after_a_restart = self.feed_or_defer(answer);
         }
         true

@@ -13,6 +13,7 @@ use tom_core::time::{Span, UnixTime};
 
 use super::confirmed::{Confirmation, Confirmed};
 use super::ends::Ends;
+use super::prompt::PromptReader;
 use crate::base::Base;
 use crate::order::{Arrivals, delivery_id};
 use crate::output::Outputs;
@@ -55,10 +56,22 @@ impl Answer {
     }
 }
 
+/// When a confirmed message may be proven. Spec DRV-48.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Proof {
+    /// The program may have the message only in memory.
+    OnceStored,
+    /// The program has handled it.
+    AtOnce,
+}
+
 /// A received message whose record is not durable yet.
 #[derive(Debug, Default)]
 struct Unstored {
     version: u32,
+    lingers: bool,
+    /// It came outside a session, so it may have brought keys whose records precede its own.
+    is_zero_rtt: bool,
     confirmed: Option<DeliveryId>,
 }
 
@@ -77,6 +90,8 @@ pub(crate) struct Records {
     /// A subset of the core's inbox. `None` if nothing waits for the store.
     unstored: Option<BTreeMap<[u8; 16], Unstored>>,
     proof_waits: bool,
+    /// `None` until the program has reported a message as handled.
+    prompt: Option<PromptReader>,
 }
 
 impl Records {
@@ -95,6 +110,7 @@ impl Records {
             redelivered: Vec::new(),
             unstored: (config.proof_waits_for_store || config.spool.is_some()).then(BTreeMap::new),
             proof_waits: config.proof_waits_for_store,
+            prompt: None,
         }
     }
 
@@ -129,6 +145,12 @@ impl Records {
         self.unstored.as_mut()?.get_mut(id)
     }
 
+    pub(super) fn note_zero_rtt(&mut self, id: DeliveryId) {
+        if let Some(message) = self.unstored(&id.to_bytes()) {
+            message.is_zero_rtt = true;
+        }
+    }
+
     /// Whether it is still the turn of this key's kind.
     pub(crate) fn is_in_turn(&self, key: StoreKey) -> bool {
         self.restoring.is_some_and(|lowest| key.0[0] >= lowest)
@@ -140,8 +162,12 @@ impl Records {
     }
 
     pub(super) fn persist<K: Keys>(&mut self, base: &mut Base<K>, record: &Record<'_>) {
-        if let (RecordKind::Inbox, Some(unstored)) = (record.key.kind, &mut self.unstored) {
-            unstored.entry(record.key.id).or_default().version = record.version;
+        let is_message = record.key.kind == RecordKind::Inbox;
+        let may_linger = is_message && self.expects_handling(base, record.key.id);
+        if is_message && let Some(unstored) = &mut self.unstored {
+            let message = unstored.entry(record.key.id).or_default();
+            message.version = record.version;
+            message.lingers = may_linger;
         }
         let expires = record
             .end()
@@ -151,7 +177,17 @@ impl Records {
             version: record.version,
             expires,
             bytes: record.bytes.to_vec().into(),
+            may_linger,
         });
+    }
+
+    /// Whether a message that has just arrived is likely to be handled before the store's next commit.
+    fn expects_handling<K: Keys>(&mut self, base: &mut Base<K>, id: [u8; 16]) -> bool {
+        let Some(prompt) = &mut self.prompt else {
+            return false;
+        };
+        let port = base.node.port_of_received(delivery_id(id));
+        port.is_some_and(|port| prompt.note_arrived(base.now, id, Port(port)))
     }
 
     /// Returns false if the driver has to remove this record when it ends.
@@ -283,14 +319,21 @@ impl Records {
         &mut self,
         base: &mut Base<K>,
         id: DeliveryId,
+        proof: Proof,
     ) -> Result<Option<Answer>, Refusal> {
         let unstored = self.unstored(&id.to_bytes());
+        let is_zero_rtt = unstored.as_ref().is_some_and(|message| message.is_zero_rtt);
         let waits_for_store = unstored.is_some_and(|message| message.confirmed.is_some());
         let is_repeated = waits_for_store || self.deferred.contains(&Answer::Taken(id));
         if is_repeated || base.node.end_of(id).is_none() {
             return Err(Refusal::Misuse(Misuse::UnknownId));
         }
-        Ok(self.take(base, id, self.proof_waits))
+        let is_handled = proof == Proof::AtOnce && !is_zero_rtt;
+        if is_handled {
+            let prompt = self.prompt.get_or_insert_default();
+            prompt.note_handled(base.now, id.to_bytes());
+        }
+        Ok(self.take(base, id, self.proof_waits && !is_handled))
     }
 
     /// The same for a message that now waits in the spool. Its proof always waits until it is durable.
@@ -312,6 +355,11 @@ impl Records {
         self.store_confirmation(base, id.to_bytes());
         if once_stored && let Some(message) = self.unstored(&id.to_bytes()) {
             message.confirmed = Some(id);
+            if message.lingers
+                && let Some(prompt) = &mut self.prompt
+            {
+                prompt.note_wrong_guess();
+            }
             return None;
         }
         Some(Answer::Taken(id))
@@ -339,6 +387,7 @@ impl Records {
             version: confirmed.next_version(),
             expires: None,
             bytes: Confirmation { id, end, port }.to_record().into(),
+            may_linger: false,
         });
         if let Some(evicted) = evicted {
             base.outputs.push(Output::Forget(confirmed_key(evicted)));

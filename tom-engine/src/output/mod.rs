@@ -64,6 +64,10 @@ pub enum Output {
         expires: Option<UnixTime>,
         /// The record's contents, which include secrets.
         bytes: Zeroizing<Vec<u8>>,
+        /// Its `Forget` will probably follow soon, so it may wait up to 20 ms for a commit. It keeps its place in the
+        /// order, and is answered even if it is never written. Spec DRV-48.
+        #[doc(hidden)]
+        may_linger: bool,
     },
     /// Remove the record with this key, if it exists.
     Forget(StoreKey),
@@ -179,6 +183,7 @@ impl Output {
             version: 1,
             expires: None,
             bytes: text.into_bytes().into(),
+            may_linger: false,
         }
     }
 }

@@ -109,6 +109,7 @@ impl Outputs {
                 version: 1,
                 expires: None,
                 bytes: bytes.into(),
+                may_linger: false,
             });
         }
     }

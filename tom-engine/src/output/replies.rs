@@ -162,6 +162,7 @@ impl Outputs {
             version: self.replies.written,
             expires: None,
             bytes: Vec::new().into(),
+            may_linger: false,
         });
         self.push(Output::Forget(StoreKey::BARRIER));
     }

@@ -103,6 +103,7 @@ impl Spool {
             version,
             expires: None,
             bytes: head.write(&extra, &message.payload),
+            may_linger: false,
         });
         let queue = self
             .incoming

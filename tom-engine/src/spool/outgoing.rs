@@ -168,6 +168,7 @@ impl Spool {
             // The engine removes it when it expires, by a clock that may have been set meanwhile.
             expires: None,
             bytes: head.write(&[], message.payload),
+            may_linger: false,
         });
         self.push_outgoing(head, entry(clock, id.0, version, head));
     }

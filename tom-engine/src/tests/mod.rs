@@ -1,10 +1,12 @@
 //! Whole engines on a network made of a queue, in time that passes when it is told to.
 
 mod above;
+mod batch;
 mod beside_a_transport;
 mod clocks;
 mod contacts;
 mod guests;
+mod handled;
 mod joining;
 mod kinds;
 mod long_messages;
@@ -55,6 +57,8 @@ struct Host {
     disk_hangs: bool,
     /// The writes that have come while it hung.
     hung_writes: Vec<(StoreKey, u32, Vec<u8>)>,
+    /// If it writes only when it is told to commit: what has gathered.
+    batch: Option<batch::Batch>,
     /// In place of the rate that the network has for all.
     uplink_bytes_per_ms: Option<u64>,
     /// When its uplink will have sent all, in microseconds.
@@ -175,6 +179,7 @@ impl Net {
                 refused,
                 disk_hangs: false,
                 hung_writes: Vec::new(),
+                batch: None,
                 uplink_bytes_per_ms: None,
                 uplink_free_us: 0,
                 received,
@@ -342,7 +347,12 @@ impl Host {
     )]
     fn drain(&mut self, now: Instant) {
         while let Some(output) = self.engine.poll() {
-            match output.contacts_as_record() {
+            let output = match &mut self.batch {
+                Some(batch) => batch.gather(output.contacts_as_record()),
+                None => Some(output.contacts_as_record()),
+            };
+            let Some(output) = output else { continue };
+            match output {
                 Output::Message(message) => match &mut self.unread {
                     Some(unread) => unread.push_back(message),
                     None => self.take(now, message),
@@ -354,6 +364,7 @@ impl Host {
                     version,
                     expires,
                     bytes,
+                    ..
                 } => {
                     self.expiring.extend(expires.map(|_| key));
                     self.write(now, key, version, bytes.to_vec());

@@ -102,6 +102,9 @@ pub enum Request {
         from: Option<String>,
         #[serde(skip_serializing_if = "Option::is_none")]
         id: Option<String>,
+        /// The program has finished with them, so their proofs need not wait for the disk.
+        #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+        handled: bool,
     },
     /// Stop the stream. Answered once all confirmations are durable.
     Stop,

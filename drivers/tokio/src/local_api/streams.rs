@@ -86,10 +86,14 @@ pub(super) async fn listen(
             _ = ends.wait_for(|ends| *ends), if unconfirmed.is_empty() => None,
             line = connection.next_line() => {
                 let line = serde_json::from_str(&line?.unwrap_or_default());
-                let (Ok(Request::Taken { count, from, id }), 1..) = (line, unconfirmed.len()) else { break };
+                let (Ok(Request::Taken { count, from, id, handled }), 1..) = (line, unconfirmed.len()) else { break };
                 let places = taken_places(&unconfirmed, count, from, id)?;
                 for held in unconfirmed.drain(places) {
-                    let _taken = held.take();
+                    if handled {
+                        held.take_handled();
+                    } else {
+                        let _taken = held.take();
+                    }
                 }
                 continue;
             }

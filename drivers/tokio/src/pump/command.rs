@@ -13,7 +13,7 @@ use tom_quinn::LinkId;
 
 use super::Pump;
 use crate::media::Socks;
-use crate::message::Confirmed;
+use crate::message::{Confirmed, Taken};
 use crate::progress::{self, Watcher};
 use crate::status::{LinkStatus, Report};
 use crate::store::Store;
@@ -152,9 +152,12 @@ impl Pump {
             return;
         }
         self.drain();
-        for Confirmed { id, gone } in confirmed.drain(..) {
-            let _may_have_expired = self.engine.confirm(self.now, id);
-            if let Some(gone) = gone {
+        for Confirmed { id, how } in confirmed.drain(..) {
+            let _may_have_expired = match how {
+                Taken::Handled => self.engine.confirm_handled(self.now, id),
+                Taken::InMemory | Taken::ForGood(_) => self.engine.confirm(self.now, id),
+            };
+            if let Taken::ForGood(gone) = how {
                 self.on_durable
                     .push(Box::new(move |durable| _ = gone.send(durable)));
             }

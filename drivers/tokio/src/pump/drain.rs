@@ -64,8 +64,9 @@ impl Pump {
                 version,
                 expires,
                 bytes,
+                may_linger,
                 ..
-            } => self.write_record(key, version, expires, &bytes),
+            } => self.write_record(key, version, expires, &bytes, may_linger),
             Output::Forget(key) => self.store.iter().for_each(|store| store.remove(key)),
             Output::Load(key) => self.store.iter().for_each(|store| store.load(key)),
             Output::Contacts(text) => self.bootstrap.save_contacts(Some(text)),

@@ -66,6 +66,7 @@ impl Pump {
         version: u32,
         expires: Option<UnixTime>,
         bytes: &[u8],
+        may_linger: bool,
     ) {
         // First, so that a wrong clock does not expire the record.
         self.sync_store_time();
@@ -78,8 +79,8 @@ impl Pump {
         // The store erases by the confirmed time too, and also in a run that reads no mail.
         let expires = expires.or_else(|| record?.end());
         let is_session = record.is_some_and(|record| record.key.kind == RecordKind::Session);
-        if self.is_confirming && is_session {
-            // It only has to precede the removal of the message's record, so it can share the next message's sync.
+        // Such a session only has to precede the removal of the message's record, so it can share the next sync.
+        if may_linger || self.is_confirming && is_session {
             store.write_lazily(key.0, version, expires, bytes);
         } else {
             store.write(key.0, version, expires, bytes);

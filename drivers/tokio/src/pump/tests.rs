@@ -25,7 +25,7 @@ use tom_tape::transcript::{Alone, Came, Step, Story, stories};
 
 use super::*;
 use crate::media::QuicKeys;
-use crate::message::{Held, Messages};
+use crate::message::{Held, Messages, Taken};
 
 /// Real time for what crosses a socket.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -223,7 +223,7 @@ impl Stage {
             }
             OwnedInput::Taken(id) => match self.held.iter().position(|held| held.id == *id) {
                 Some(at) => drop(self.held.remove(at).take()),
-                None => self.inbox.confirm(*id, None),
+                None => self.inbox.confirm(*id, Taken::InMemory),
             },
             _ => {}
         }

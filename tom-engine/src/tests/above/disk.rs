@@ -8,7 +8,7 @@ use crate::{FileAnswer, FileError, FileKind, FileStep, Found};
 #[derive(Default)]
 pub(in crate::tests) struct Files {
     /// `None` is a folder.
-    pub(super) all: BTreeMap<String, Option<Vec<u8>>>,
+    pub(in crate::tests) all: BTreeMap<String, Option<Vec<u8>>>,
     /// The time of every file.
     pub(super) version: u64,
     pub(super) written: usize,

@@ -57,7 +57,7 @@ fn main() {
         if count > 0 && !node.has_line() {
             writeln!(
                 node.output,
-                r#"{{"do":"taken","count":{}}}"#,
+                r#"{{"do":"taken","count":{},"handled":true}}"#,
                 std::mem::take(&mut count)
             )
             .unwrap();

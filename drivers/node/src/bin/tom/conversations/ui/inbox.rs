@@ -83,6 +83,7 @@ impl Inbox {
                     count: None,
                     from: Some(key.author),
                     id: Some(key.id),
+                    handled: false,
                 });
             }
         }

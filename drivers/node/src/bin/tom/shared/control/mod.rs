@@ -297,6 +297,7 @@ impl Connection {
                 count: Some(count),
                 from: None,
                 id: None,
+                handled: false,
             };
             self.put(&taken).await?;
         }
