@@ -110,6 +110,7 @@ pub use readers::{Contact, Matrix, Point, UpDown, Write};
 pub use request_name::RequestName;
 #[cfg(tools)]
 pub(crate) use sessions::SessionsEntry;
+#[cfg(tools)]
 pub(crate) use traffic::friendships;
 #[cfg(tools)]
 pub(crate) use twins::{Change, Play};
