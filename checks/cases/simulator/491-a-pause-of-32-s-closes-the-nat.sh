@@ -11,5 +11,5 @@ profile = [{ class = "public", share = "50%" }, { class = "home", share = "50%",
 T
   "$SIM" run "$W/s.toml" | awk '$1 == "latency_max" { printf "%d", $2 * 1000 }'; }
 control=$(slowest 28s); paused=$(slowest 32s)
-[ "${control:-999}" -lt 250 ] && [ -n "$paused" ] || verdict 2 "the control took ${control:-?} ms"
+[[ "${control:-999}" -lt 250 && -n "$paused" ]] || verdict 2 "the control took ${control:-?} ms"
 [ "$paused" -lt 250 ]; verdict $? "the slowest message took $paused ms with pauses of 32 s, and $control ms with 28 s"

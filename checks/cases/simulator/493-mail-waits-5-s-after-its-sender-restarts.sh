@@ -18,5 +18,5 @@ T
 sed '/kind = "restart"/d' "$W/s.toml" >"$W/control.toml"
 longest() { "$SIM" run "$W/$1.toml" | awk '$1 == "online_wait.max" { printf "%d", $2 * 1000 }'; }
 control=$(longest control); restarted=$(longest s)
-[ "${control:-9999}" -lt 1000 ] && [ -n "$restarted" ] || verdict 2 "the control took ${control:-?} ms"
+[[ "${control:-9999}" -lt 1000 && -n "$restarted" ]] || verdict 2 "the control took ${control:-?} ms"
 [ "$restarted" -lt 1000 ]; verdict $? "Ben was online for $restarted ms until he had both, and for $control ms without the restart"

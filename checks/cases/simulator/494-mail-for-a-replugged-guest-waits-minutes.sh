@@ -18,5 +18,5 @@ grep -v '"6min"' "$W/s.toml" >"$W/control.toml"
 longest() { for seed in 1 2 3; do "$SIM" run "$W/$1.toml" --seed "$seed"; done |
   awk '$1 == "latency_max" && $2 > most { most = $2 } END { if (most) printf "%d", most - 72 }'; }
 control=$(longest control); both=$(longest s)
-[ "${control:-999}" -le 30 ] && [ -n "$both" ] || verdict 2 "the control took ${control:-?} s"
+[[ "${control:-999}" -le 30 && -n "$both" ]] || verdict 2 "the control took ${control:-?} s"
 [ "$both" -le 30 ]; verdict $? "the mail came up to $both s after the guest's return, and after $control s if only the gateway wrote"
