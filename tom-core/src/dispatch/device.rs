@@ -8,6 +8,7 @@ use crate::api::DeliveryId;
 use crate::bounded::Idx;
 use crate::crypto::Suite;
 use crate::delivery::{Found, Purpose, RetryCause};
+use crate::flow::Outgoing;
 use crate::identity::Keys;
 use crate::session::{CAN_OWN_DEVICES, ContactRef, Issued};
 use crate::wire::{Class, ContentKind, Reference};
@@ -71,7 +72,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if !config.serves_devices() || config.is_device || purpose != Purpose::Application {
             return None;
         }
-        let latest = self.session.contacts.get_mut(to)?.issued.get_mut()?;
+        let latest = Outgoing::issued_to(self.session.contacts.get_mut(to)?)?;
         *latest = Issued::new(self.cx.clock.unix_millis(self.cx.now)?, *latest);
         Some(*latest)
     }

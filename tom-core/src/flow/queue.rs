@@ -10,7 +10,7 @@ use crate::api::ports::LiveQueue;
 use crate::bounded::{Idx, Table, Timers};
 use crate::context::Context;
 use crate::delivery::{self, Message, Purpose};
-use crate::session::{ContactRef, Contacts};
+use crate::session::{ContactRef, Contacts, Issued};
 use crate::time::{Instant, Span};
 use crate::wire::Class;
 use crate::wire::port::Port;
@@ -69,9 +69,16 @@ pub(crate) struct Outgoing {
     /// Only the ordinary queue knows it.
     pub(super) size: super::Size,
     pub(super) calls_in: bool,
+    /// The latest time of issue that the contact has been given, or has named in declining a command. Spec DEV-28.
+    pub(crate) issued: Issued,
 }
 
 impl Outgoing {
+    #[inline(always)]
+    pub(crate) fn issued_to(contact: &mut crate::session::Contact) -> Option<&mut Issued> {
+        Some(&mut contact.flow.get_mut()?.outgoing.issued)
+    }
+
     pub(crate) fn to(contact: &crate::session::Contact) -> Option<&Self> {
         Some(&contact.flow.get()?.outgoing)
     }

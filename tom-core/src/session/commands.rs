@@ -6,6 +6,7 @@
 
 use super::{Contact, Session};
 use crate::config::Settings;
+use crate::flow::Outgoing;
 use crate::time::{Instant, Span};
 use crate::wire::{ContentKind, KIND};
 
@@ -64,7 +65,7 @@ impl Contact {
     /// Later commands to it are issued after this time, even if the clock has gone back. Spec DEV-28.
     #[inline]
     pub(crate) fn note_issued(&mut self, issued: Issued) {
-        if let Some(latest) = self.issued.get_mut().filter(|_| issued != Issued::UNKNOWN) {
+        if let Some(latest) = Outgoing::issued_to(self).filter(|_| issued != Issued::UNKNOWN) {
             *latest = latest.or_later(issued);
         }
     }

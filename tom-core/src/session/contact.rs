@@ -41,8 +41,6 @@ pub(crate) struct Contact {
     pub(crate) intro: Introduction,
     pub(crate) flow: IfHeap<ContactFlow>,
     pub(crate) pairing: IfHeap<Pairing>,
-    /// The latest time of issue that it has been given, or has named in declining a command. Spec DEV-28.
-    pub(crate) issued: IfHeap<super::Issued>,
     #[cfg(feature = "open")]
     pub(crate) slow_hop: Option<crate::open::spare::SlowHop>,
 }
@@ -167,7 +165,6 @@ impl Contacts<'_> {
             intro: Introduction::default(),
             flow: IfHeap::default(),
             pairing: IfHeap::default(),
-            issued: IfHeap::default(),
             #[cfg(feature = "open")]
             slow_hop: None,
         };

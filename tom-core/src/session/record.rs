@@ -72,8 +72,11 @@ impl Sessions<'_> {
         session.awaited = session.awaited.or(Some((version, session.reserving)));
         let peer = self.contacts.get(session.contact)?;
         let created = unix.saturating_sub(session.age(now).as_secs());
-        let of_peer = peer.issued.get().filter(|_| session.has_deadlines).copied();
-        let delivered = (known, of_peer.unwrap_or(self.state.last_command.issued));
+        let of_peer = crate::flow::Outgoing::to(peer).filter(|_| session.has_deadlines);
+        let delivered = (
+            known,
+            of_peer.map_or(self.state.last_command.issued, |it| it.issued),
+        );
         let len = write(self.sessions.get(idx)?, peer, created, delivered, now, out).ok()?;
         Some((len, version))
     }

@@ -125,7 +125,7 @@ fn requests_for_a_blocked_link_leave_half_the_pool_to_messages() {
         stage.tell(CLIENT, &request(nonce, 70, 1_000));
     }
     assert!((56..=64).contains(&stage.used(TableName::Blocks)));
-    stage.send(-70);
+    stage.send_one_way(-70);
     assert_eq!(stage.told(ENVELOPE), [-60]);
 }
 

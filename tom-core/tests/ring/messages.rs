@@ -91,7 +91,7 @@ fn a_copy_whose_destination_stays_away_is_refused() {
 #[test]
 fn a_sender_tries_its_first_link_twice_and_then_another() {
     let mut stage = Stage::new(client()).in_ring();
-    stage.send(70);
+    stage.send_one_way(70);
     stage
         .run_until(30_000, |it| it.copies().len() == 3)
         .unwrap();
@@ -108,7 +108,7 @@ fn a_sender_tries_its_first_link_twice_and_then_another() {
 #[test]
 fn a_sender_does_not_let_the_way_end_at_itself() {
     let mut stage = nearest_to_one();
-    stage.send(1);
+    stage.send_one_way(1);
     assert_eq!(stage.copies().len(), 1);
 }
 
@@ -118,7 +118,7 @@ fn a_relay_outside_the_open_network_is_asked_at_the_second_attempt() {
     let mut stage = Stage::ring();
     stage.peer(90).features = 0;
     stage.connect(90, false);
-    stage.send(70);
+    stage.send_one_way(70);
     assert_eq!(stage.told(REACH), [0; 0]);
     stage
         .run_until(10_000, |it| it.copies().len() == 2)

@@ -97,7 +97,7 @@ fn a_record_names_the_homes_with_the_best_first() {
 fn after_two_lost_copies_the_destination_or_its_relays_are_dialled() {
     for (relays, dialled) in [(&[][..], &[70][..]), (&[71, 72, 73], &[71, 72])] {
         let mut stage = Stage::ring();
-        stage.send(70);
+        stage.send_one_way(70);
         stage.run_until(30_000, |it| !it.requests(FIND).is_empty());
         assert_eq!(stage.copies().len(), 3, "no copy waits for the answer");
         answer_find(&mut stage, 70, relays);

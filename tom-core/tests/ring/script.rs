@@ -176,10 +176,16 @@ impl Stage {
 
     /// The host sends a message.
     pub fn send(&mut self, to: Who) -> MessageId {
-        match self.input(Input::Command(Command::Send(Outgoing::new(
-            key(to),
-            b"hello",
-        )))) {
+        self.submit(Outgoing::new(key(to), b"hello"))
+    }
+
+    /// A traced message has only one first copy, so that a test can count its attempts. Spec RNG-42.
+    pub fn send_one_way(&mut self, to: Who) -> MessageId {
+        self.submit(Outgoing::new(key(to), b"hello").trace(true))
+    }
+
+    fn submit(&mut self, message: Outgoing<'_>) -> MessageId {
+        match self.input(Input::Command(Command::Send(message))) {
             Verdict::Accepted(Some(id)) => id,
             other => panic!("not accepted: {other:?}"),
         }

@@ -141,7 +141,7 @@ impl Stage {
     fn talk(&mut self, to: Who) -> Vec<(Who, Vec<u8>)> {
         let mut all = Vec::new();
         self.sent.retain(|it| it.frame[0] != ENVELOPE);
-        self.send(to);
+        self.send_one_way(to);
         while let Some((over, envelope)) = self.copies().get(all.len()).cloned() {
             let answers = self.answers_to(&envelope);
             self.tell(over, &answers);

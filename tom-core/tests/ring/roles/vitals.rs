@@ -116,7 +116,7 @@ fn the_delay_sets_the_first_retry_within_limits() {
         let mut stage = alone(client()).in_ring();
         say(&mut stage, 1, |it| it.delay = Some(delay));
         stage.skip(AN_EPOCH);
-        stage.send(70);
+        stage.send_one_way(70);
         stage
             .run_until(MINUTE, |it| it.copies().len() == 2)
             .unwrap()
