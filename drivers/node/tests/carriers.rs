@@ -247,10 +247,13 @@ fn the_status_shows_a_bus_and_its_guests() {
     });
     assert!(ann.run(&["status"]).1.contains(guest.address()));
     assert!(status(&ben)["bus"]["heard"].as_u64().unwrap() > 0);
+    // The message does not need the link, whose first packet may collide.
+    wait_for("the link to the gateway", || {
+        ben.run(&["status"]).1.contains("holds this node's mail")
+    });
     let out = ben.run(&["status"]).1;
     assert!(out.contains("\nbus  "), "{out}");
     assert!(out.contains("\nlinks      1\n"), "{out}");
-    assert!(out.contains("holds this node's mail"), "{out}");
 }
 
 #[test]
