@@ -218,6 +218,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let is_needed = other != sealed.id
             && post.purpose == Purpose::Application
             && self.cx.config.serves_devices()
+            // Elsewhere few messages are sealed again, and a run's course stays independent of its hashes.
+            && (self.cx.config.open.is_some() || self.cx.config.deposits)
             // A sleeping device keeps no order, and pays for each byte.
             && !flow::calls_in(&self.session.contacts, request.contact)
             && self.routing.linked_to(&self.cx, post.to.handle()).is_none();

@@ -7,7 +7,7 @@ fn start(net: &mut Net, number: u8, durable: bool) {
     let spool = Some(net.spool);
     net.start(
         number,
-        Settings::default().durable(durable),
+        Settings::default().durable(durable).deposits(true),
         Config {
             spool,
             ..Config::default()
