@@ -1,6 +1,6 @@
 //! The engine of `tom node` with a disk, and on a gateway with a radio.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
 use tom_core::api::{LinkId, MessageState};
@@ -40,9 +40,7 @@ pub(super) struct Computer {
     pub(super) last_written: u64,
     /// Each with the time of its proof.
     pub(super) proven: BTreeMap<MessageId, u64>,
-    /// Each with the number of starts until it expired.
-    pub(super) expired: BTreeMap<MessageId, usize>,
-    pub(super) starts: usize,
+    pub(super) expired: BTreeSet<MessageId>,
     /// Its wall time when the world began, in seconds.
     pub(super) epoch: u64,
     pub(super) hostility: Hostility,
@@ -64,8 +62,7 @@ impl Computer {
             received: Vec::new(),
             last_written: 0,
             proven: BTreeMap::new(),
-            expired: BTreeMap::new(),
-            starts: 0,
+            expired: BTreeSet::new(),
             epoch: EPOCH,
             hostility: Hostility::default(),
             number,
@@ -78,7 +75,6 @@ impl Computer {
     }
 
     pub(super) fn start(&mut self, now: Instant, rng: &mut Drbg) {
-        self.starts += 1;
         let mut setup = Setup::native();
         setup.allocates_on_demand = true;
         setup.settings.copied = std::mem::take(&mut self.is_copy);
@@ -187,7 +183,7 @@ impl Computer {
                 (Output::Event(Event::Message { id, state, .. }), _)
                     if state == MessageState::Expired.into() =>
                 {
-                    self.expired.entry(id).or_insert(self.starts);
+                    self.expired.insert(id);
                 }
                 (
                     Output::Store {

@@ -71,9 +71,7 @@ impl Story {
                 || runs.iter().any(|run| run.is_repeat));
         // Its owner has to be told. Spec DEV-28.
         let is_declined =
-            (self.world.computers[OWNER].expired.get(&command.id)).is_some_and(|starts| {
-                command.is_in_doubt || !model.has_flash && *starts > command.starts
-            });
+            command.is_in_doubt && self.world.computers[OWNER].expired.contains(&command.id);
         let may_be_missed = command.recalled.is_some()
             || command.expiry < self.world.now
             || has_failed_twice
