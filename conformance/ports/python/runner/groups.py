@@ -73,11 +73,6 @@ def _topic_proof(request: Fields) -> Fields:
     return {"proof": topics.proof_of(raw(request["key"]), _pk(request["sender"]), _pk(request["recipient"])).hex()}
 
 
-def _topic_number(request: Fields) -> Fields:
-    run, count = topics.number_in(raw(request["nonce"]))
-    return {"run": run.hex(), "count": count}
-
-
 def _publication(request: Fields) -> Fields:
     return {"hash": topics.verified_hash(raw(request["key"]), raw(request["bytes"])).hex()}
 
@@ -92,5 +87,4 @@ WHAT: dict[str, Callable[[Fields], Fields]] = {
     "topicProof": _topic_proof,
     "publication": _publication,
     "topicFrame": _read(topics.parse_frame),
-    "topicNumber": _topic_number,
 }

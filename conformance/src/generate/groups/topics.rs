@@ -15,32 +15,7 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     sheet.group("topicFrame");
     sheet.at("topics.md#frames", &["TOP-1"]);
     frames(sheet)?;
-    publications(sheet)?;
-    numbers(sheet)
-}
-
-fn numbers(sheet: &mut Sheet) -> Result<()> {
-    sheet.group("topicNumber");
-    sheet.at("topics.md#order", &["TOP-14"]);
-    let run = [0xa1, 0xb2, 0xc3];
-    let nonce = |mark: &[u8], count: u32| cat![mark, run, &count.to_le_bytes()[..3]];
-    for (comment, flag, count) in [
-        ("the example", "WellFormed", 258),
-        ("the first of a run", "Edge", 0),
-        ("the last of a run", "Edge", 0xff_ffff),
-    ] {
-        let ask = json!({ "nonce": hex(&nonce(b"#n", count)) });
-        let is = json!({ "run": hex(&run), "count": count });
-        sheet.valid(comment, flag, ask, is)?;
-    }
-    for (comment, mark) in [
-        ("another first byte", b"$n"),
-        ("another second byte", b"#o"),
-    ] {
-        let ask = json!({ "nonce": hex(&nonce(mark, 258)) });
-        sheet.refused(comment, "UnknownType", ask)?;
-    }
-    Ok(())
+    publications(sheet)
 }
 
 fn keys(sheet: &mut Sheet) -> Result<()> {

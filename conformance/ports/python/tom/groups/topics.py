@@ -1,4 +1,4 @@
-"""Keys, publications and frames (chapter "Topics": Names, Publications, Frames, Order)."""
+"""Keys, publications and frames (chapter "Topics": Names, Publications, Frames)."""
 
 from __future__ import annotations
 
@@ -16,7 +16,6 @@ LABEL = b"ToM1-publication"
 JOIN, WELCOME, REFER, PUBLISH, HAVE, GRAFT, PRUNE = range(1, 8)
 PROOF, SIGNATURE, LONGEST_BODY = 16, 64, 16_384  # bytes
 MOST_REFERRED = 4
-NUMBER_MARK = bytes.fromhex("236e")
 
 Fields = dict[str, object]
 
@@ -57,13 +56,6 @@ def verified_hash(topic_key: bytes, data: bytes) -> bytes:
     digest = H(LABEL + topic_key + data[SIGNATURE:])
     require(verify(publication.publisher, LABEL + digest, publication.signature), "a wrong signature")
     return digest
-
-
-def number_in(nonce: bytes) -> tuple[bytes, int]:
-    """The run and the count (TOP-14)."""
-    with exactly(nonce) as reader:
-        require(reader.take(2) == NUMBER_MARK, "a random nonce")
-        return reader.take(3), reader.number(3)
 
 
 _LAYOUTS: dict[int, Callable[[Reader], Fields]] = {

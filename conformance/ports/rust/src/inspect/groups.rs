@@ -23,7 +23,6 @@ pub(super) fn inspect(ask: Ask<'_>) -> Result<Value, Not> {
         "topicProof" => topic_proof(ask),
         "publication" => publication(ask),
         "topicFrame" => read(topic_frame),
-        "topicNumber" => topic_number(ask),
         _ => Err(unclear("what", "is nothing of the book's")),
     }
 }
@@ -161,11 +160,6 @@ fn publication(ask: Ask<'_>) -> Result<Value, Not> {
     let verified = it.publisher.verify(&signed, &Signature(it.signature));
     verified.map_err(|_| Not::Refused)?;
     Ok(json!({ "hash": hex(&hash) }))
-}
-
-fn topic_number(ask: Ask<'_>) -> Result<Value, Not> {
-    let number = topic::Number::from_nonce(ask.array("nonce")?).ok_or(Not::Refused)?;
-    Ok(json!({ "run": hex(&number.run), "count": number.count }))
 }
 
 fn topic_frame(bytes: &[u8]) -> Option<Value> {
