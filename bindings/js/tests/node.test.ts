@@ -144,7 +144,7 @@ test("a request fails if the store goes on failing, and is stored once the store
   t.after(() => ann.close());
   const ben = await node(t);
   fails = true;
-  await assert.rejects(ann.connect(await ben.invite()), /the store takes nothing/);
+  await assert.rejects(ann.connect(await ben.invite()), /cannot write to its disk/);
   fails = false;
   await until(() => events.includes("store_works"));
   assert.equal(await ann.connect(await ben.invite()), ben.address);
