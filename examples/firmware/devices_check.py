@@ -277,8 +277,8 @@ def check_update_in_qemu(bench: Bench) -> str:
 def check_switch(bench: Bench) -> str:
     gateway = bench.start_node("gateway", *ANY_PORT)
     page = bench.provision("gateway", gateway, gateway["listen"])
-    # After eight changes for the erasure and two for the record, the command is stored, and has no proof yet.
-    board = PcBoard(bench, "switch", [in_flash(10, 100)])
+    # After eight changes for the erasure and two for the record, the command is in the ring, and has no proof yet.
+    board = PcBoard(bench, "switch", [[*in_flash(10, 100), "CUT_BELOW=8192"]])
     owner = Owner(bench, "gateway", bench.board_address())
     owner.expect("started off")
     owner.submit(b"toggle")

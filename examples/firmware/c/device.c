@@ -2,7 +2,12 @@
 
 #include <string.h>
 
-#define MEMORY (TOM_DEVICE_UDP_MEMORY + (sizeof(void *) > 4 ? TOM_DEVICE_WIDE_MEMORY : 0))
+#ifdef WITH_RECORDS
+#define RECORDS_MEMORY TOM_DEVICE_RECORDS_MEMORY
+#else
+#define RECORDS_MEMORY 0
+#endif
+#define MEMORY (TOM_DEVICE_UDP_MEMORY + RECORDS_MEMORY + (sizeof(void *) > 4 ? TOM_DEVICE_WIDE_MEMORY : 0))
 
 uint64_t device[MEMORY / 8];
 

@@ -16,6 +16,30 @@ static struct {
 } state;
 static ring states = {.start = 0, .record_len = sizeof state};
 
+/* The library's records follow the ring. With them it knows its last command after a reset, and declines older ones. */
+#define RECORDS_START RING_LEN
+#define RECORDS_LEN (FLASH_SLOT - RECORDS_START)
+
+static bool read_records(void *context, uint32_t offset, uint8_t *bytes, size_t len) {
+    flash_read(RECORDS_START + offset, bytes, len);
+    return true;
+}
+
+static bool write_records(void *context, uint32_t offset, const uint8_t *bytes, size_t len) {
+    flash_write(RECORDS_START + offset, bytes, len);
+    return true;
+}
+
+static bool erase_records(void *context, uint32_t offset, size_t len) {
+    for (size_t at = 0; at < len; at += FLASH_SECTOR) flash_erase_sector(RECORDS_START + offset + at);
+    return true;
+}
+
+static const tom_device_flash records = {
+    .size = sizeof records, .len = RECORDS_LEN, .write_len = FLASH_WORD, .erase_len = FLASH_SECTOR,
+    .read = read_records, .write = write_records, .erase = erase_records,
+};
+
 static tom_device_pages pages;
 static tom_device_page page = {.size = sizeof page};
 static uint64_t reboot_at = UINT64_MAX;
@@ -64,8 +88,8 @@ static void on_command(void *context, const tom_device_command *command) {
         is_moving = true;
         return;
     }
-    /* If a reset swallows the proof, the command comes again: `toggle` would undo itself, and `reboot` might never
-     * end. The owner sends one command at a time, so the last id is enough. */
+    /* After a reset in this handler, the command comes again, and `toggle` would undo itself.
+     * The owner sends one command at a time, so the last id is enough. */
     if (memcmp(command->id, state.last_command, sizeof state.last_command) == 0) {
         board_log("repeated", command->payload, command->len);
     } else if (is_command(command, "on")) {
@@ -116,7 +140,7 @@ static void on_page_change(int32_t change) {
 
 static void start(void) {
     const tom_device_config config = {
-        .page = state.page, .only_owner = true, .on_command = on_command, .on_outcome = on_outcome,
+        .page = state.page, .flash = &records, .only_owner = true, .on_command = on_command, .on_outcome = on_outcome,
     };
     if (!ring_open(&states, &state)) memcpy(state.page, board_page(), sizeof state.page);
     board_set_relay(state.is_on);

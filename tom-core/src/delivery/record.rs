@@ -141,7 +141,7 @@ pub(crate) fn read_message(bytes: &[u8]) -> Option<RestoredMessage<'_>> {
         None
     };
     let issued = if cfg!(feature = "heap") && class_bits & HAS_ISSUED != 0 {
-        Issued(r.u32()?)
+        Issued(r.u32()?).restored()
     } else {
         Issued::UNKNOWN
     };

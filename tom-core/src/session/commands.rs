@@ -23,24 +23,29 @@ pub(super) const fn owns_devices(config: &Settings) -> bool {
     config.serves_devices() || CAN_OWN_DEVICES && config.is_device
 }
 
-/// When the owner's application has written a command, in 32nds of a second. It wraps around, and 0 is unknown.
-/// Spec DEV-28.
+/// When the owner's application has written a command, in 32nds of a second. It wraps around, and 0 is unknown. The
+/// lowest bit says that it comes from the owner's records. Spec DEV-28.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Issued(pub(crate) u32);
 
 impl Issued {
     pub(crate) const UNKNOWN: Self = Self(0);
+    const RESTORED: u32 = 1;
 
     pub(crate) fn new(unix_ms: u64, latest: Self) -> Self {
-        let now = Self((unix_ms.wrapping_mul(4) / 125) as u32);
+        let now = Self((unix_ms.wrapping_mul(4) / 125) as u32 & !Self::RESTORED);
         now.or_later(latest.next())
     }
 
     const fn next(self) -> Self {
         match self {
             Self::UNKNOWN => self,
-            Self(time) => Self(time.wrapping_add(1)),
+            Self(time) => Self((time | Self::RESTORED).wrapping_add(1)),
         }
+    }
+
+    pub(crate) const fn restored(self) -> Self {
+        Self(self.0 | Self::RESTORED)
     }
 
     const fn is_before(self, other: Self) -> bool {
@@ -148,10 +153,11 @@ impl LastCommand {
     }
 
     /// Checks the owner's content with counter `n`, and returns its length as BYTES, and whether it is a command that
-    /// a later one has overtaken. `None`: it is late, or stale in this session.
+    /// has to be declined. `None`: it is late, or stale in this session.
     pub(super) fn take(
         &mut self,
         now: Instant,
+        config: &Settings,
         session: &Session,
         n: u32,
         content: &mut [u8],
@@ -172,13 +178,18 @@ impl LastCommand {
         if !is_next || now.since(session.created) >= life {
             return None;
         }
-        if issued != Issued::UNKNOWN && issued.is_before(self.issued) {
+        let is_overtaken = if { self.issued } == Issued::UNKNOWN {
+            issued == issued.restored() && !config.keeps_records()
+        } else {
+            issued != Issued::UNKNOWN && issued.is_before(self.issued)
+        };
+        if is_overtaken {
             return Some((len, true));
         }
         self.bar_all(now);
         (self.sid, self.n) = (session.sid.0, n);
         if issued != Issued::UNKNOWN {
-            self.issued = issued;
+            self.issued = Issued(issued.0 & !Issued::RESTORED);
         }
         Some((len, false))
     }
@@ -210,8 +221,8 @@ mod tests {
     fn commands_of_one_moment_are_issued_one_after_the_other() {
         let first = Issued::new(2_000, Issued::UNKNOWN);
         assert_eq!(first, Issued(64));
-        assert_eq!(Issued::new(2_000, first), Issued(65));
-        assert_eq!(Issued::new(1_000, first), Issued(65));
+        assert_eq!(Issued::new(2_000, first), Issued(66));
+        assert_eq!(Issued::new(2_000, first.restored()), Issued(66));
         assert_eq!(Issued::new(3_000, first), Issued(96));
     }
 }

@@ -251,8 +251,8 @@ impl Sessions<'_> {
         let (mut len, mut is_overtaken) = (body.len(), false);
         if self.contacts.is_owner(config, contact) {
             // That reason makes the owner begin a new session.
-            (len, is_overtaken) =
-                (self.state.last_command.take(now, session, n, body)).ok_or(DropReason::TooOld)?;
+            (len, is_overtaken) = (self.state.last_command.take(now, config, session, n, body))
+                .ok_or(DropReason::TooOld)?;
         }
         if session.shows_reset(n)
             && let Some(device) = self.contacts.get_mut(contact)

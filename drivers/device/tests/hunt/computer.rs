@@ -1,6 +1,6 @@
 //! The engine of `tom node` with a disk, and on a gateway with a radio.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use tom_core::api::{LinkId, MessageState};
@@ -40,7 +40,9 @@ pub(super) struct Computer {
     pub(super) last_written: u64,
     /// Each with the time of its proof.
     pub(super) proven: BTreeMap<MessageId, u64>,
-    pub(super) expired: BTreeSet<MessageId>,
+    /// Each with the number of starts until it expired.
+    pub(super) expired: BTreeMap<MessageId, usize>,
+    pub(super) starts: usize,
     /// Its wall time when the world began, in seconds.
     pub(super) epoch: u64,
     pub(super) hostility: Hostility,
@@ -62,7 +64,8 @@ impl Computer {
             received: Vec::new(),
             last_written: 0,
             proven: BTreeMap::new(),
-            expired: BTreeSet::new(),
+            expired: BTreeMap::new(),
+            starts: 0,
             epoch: EPOCH,
             hostility: Hostility::default(),
             number,
@@ -75,6 +78,7 @@ impl Computer {
     }
 
     pub(super) fn start(&mut self, now: Instant, rng: &mut Drbg) {
+        self.starts += 1;
         let mut setup = Setup::native();
         setup.allocates_on_demand = true;
         setup.settings.copied = std::mem::take(&mut self.is_copy);
@@ -183,7 +187,7 @@ impl Computer {
                 (Output::Event(Event::Message { id, state, .. }), _)
                     if state == MessageState::Expired.into() =>
                 {
-                    self.expired.insert(id);
+                    self.expired.entry(id).or_insert(self.starts);
                 }
                 (
                     Output::Store {

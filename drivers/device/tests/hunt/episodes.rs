@@ -185,13 +185,29 @@ fn a_device_declines_the_old_commands_of_an_owners_snapshot() {
 
 /// DEV-28.
 #[test]
+fn a_device_without_a_flash_declines_them_after_a_reset() {
+    for sleeps in [false, true] {
+        let model = Model {
+            has_flash: false,
+            ..model(false, sleeps)
+        };
+        let mut story = Story::begin(1, model);
+        story.owner_from_a_snapshot();
+        story.calm_down();
+        story.judge();
+        assert_eq!(story.world.computers[OWNER].expired.len(), 1);
+    }
+}
+
+/// DEV-28.
+#[test]
 fn a_command_from_before_the_last_is_declined_and_the_next_one_runs() {
     let mut story = Story::begin(1, model(false, false));
     story.owner_with_an_earlier_clock();
     story.calm_down();
     story.judge();
     let early = story.commands.iter().find(|it| it.is_in_doubt).unwrap().id;
-    let expired = &story.world.computers[OWNER].expired;
+    let expired = story.world.computers[OWNER].expired.keys();
     assert_eq!(Vec::from_iter(expired), [&early]);
     let runs = &story.world.firmware.witness().runs;
     assert!(runs.iter().all(|run| run.id != early.reference()));

@@ -71,7 +71,9 @@ impl Story {
                 || runs.iter().any(|run| run.is_repeat));
         // Its owner has to be told. Spec DEV-28.
         let is_declined =
-            command.is_in_doubt && self.world.computers[OWNER].expired.contains(&command.id);
+            (self.world.computers[OWNER].expired.get(&command.id)).is_some_and(|starts| {
+                command.is_in_doubt || !model.has_flash && *starts > command.starts
+            });
         let may_be_missed = command.recalled.is_some()
             || command.expiry < self.world.now
             || has_failed_twice

@@ -19,6 +19,8 @@ pub(super) struct Command {
     pub(super) payload: Vec<u8>,
     pub(super) expiry: u64,
     pub(super) recalled: Option<u64>,
+    /// How often its owner had started before it was written.
+    pub(super) starts: usize,
     /// Its owner cannot know that it is no old one.
     pub(super) is_in_doubt: bool,
 }
@@ -101,8 +103,8 @@ impl Story {
             11 => self.forgetful_owner(),
             12 => self.gateway_put_back(),
             13 => match self.commands.len() % 3 {
-                0 if self.world.firmware.model.has_flash => self.owner_from_a_snapshot(),
-                0 | 1 => self.owner_from_a_copy(),
+                0 => self.owner_from_a_snapshot(),
+                1 => self.owner_from_a_copy(),
                 _ => self.owner_with_an_earlier_clock(),
             },
             _ => self.hostile_gateway(),
@@ -123,6 +125,7 @@ impl Story {
             payload,
             expiry: self.world.now + life.unwrap_or(24 * HOUR),
             recalled: None,
+            starts: self.world.computers[OWNER].starts,
             is_in_doubt: false,
         });
         id

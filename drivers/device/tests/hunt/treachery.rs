@@ -58,7 +58,7 @@ impl Story {
         self.put_owner_back(true);
     }
 
-    /// The same, but only the device can tell, from its flash.
+    /// The same, but only the device can tell.
     pub(super) fn owner_from_a_snapshot(&mut self) {
         self.note("the owner starts from a snapshot of its disk");
         self.put_owner_back(false);
@@ -102,7 +102,7 @@ impl Story {
                 self.commands.last_mut().unwrap().is_in_doubt = true;
                 self.world.run_until(HOUR, |world| {
                     let owner = &world.computers[OWNER];
-                    owner.expired.contains(&id) || owner.proven.contains_key(&id)
+                    owner.expired.contains_key(&id) || owner.proven.contains_key(&id)
                 });
             }
             self.await_a_command();

@@ -3,7 +3,8 @@
  * skipped.bin          32 bits: the seconds by which its clocks have skipped ahead
  * CUT_AT_PACKET=N      the power fails in place of the N-th packet that it sends
  * CUT_AT_FLASH=N       it fails during the N-th change of the flash,
- * CUT_AFTER_PERCENT=N  when so much of that is done */
+ * CUT_AFTER_PERCENT=N  when so much of that is done
+ * CUT_BELOW=N          only changes at offsets below N count */
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -49,6 +50,8 @@ bool host_write(const char *path, uint32_t offset, const void *bytes, size_t len
 
 bool host_write_flash(const char *path, uint32_t offset, const void *bytes, size_t len) {
     static unsigned long changes;
+    const unsigned long below = setting("CUT_BELOW");
+    if (below != 0 && offset >= below) return host_write(path, offset, bytes, len);
     changes++;
     if (changes != setting("CUT_AT_FLASH")) return host_write(path, offset, bytes, len);
     host_write(path, offset, bytes, len * setting("CUT_AFTER_PERCENT") / 100);
