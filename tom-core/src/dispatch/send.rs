@@ -137,9 +137,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.seal(request)?
         };
         #[cfg(feature = "open")]
-        let other_id = self
-            .other_id(&post, &request, &sealed)
-            .filter(|_| id.is_none());
+        let other_id = match id {
+            None => self.other_id(&post, &request, &sealed),
+            Some(_) => None,
+        };
         #[cfg(feature = "open")]
         let (id, request, sealed) = match &other_id {
             None => (id, request, sealed),

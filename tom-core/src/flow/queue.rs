@@ -83,6 +83,14 @@ impl Outgoing {
         Some(&contact.flow.get()?.outgoing)
     }
 
+    /// Whether a message is the first after a pause, and for no small device. Spec RNG-42.
+    #[cfg(feature = "open")]
+    pub(crate) fn ends_pause_with(&self, idx: Idx, now: Instant) -> bool {
+        self.first == idx
+            && self.size == super::Size::Large
+            && self.last_proof.is_none_or(|at| now.since(at) > IDLE)
+    }
+
     /// How many of its messages are the node's own notices and requests.
     pub(crate) fn own_messages(&self, outbox: &Table<'_, Message>) -> usize {
         self.newest_first(outbox)

@@ -108,6 +108,35 @@ fn a_first_message_needs_no_retry_if_one_of_its_two_copies_is_lost() {
     }
 }
 
+/// RNG-42.
+#[test]
+fn a_message_in_a_session_takes_two_ways_only_after_a_pause() {
+    let mut village = network(24, 24);
+    let [from, to] = add_two_ends(&mut village, computer());
+    for text in [b"one", b"two"] {
+        let id = village.send(from, to, text);
+        village.run_until_delivered(from, id, Span::from_secs(2));
+    }
+    for (pause_s, is_hedged) in [(60, true), (1, false)] {
+        village.run(Span::from_secs(pause_s));
+        let copies = std::rc::Rc::new(std::cell::Cell::new(0));
+        let seen = copies.clone();
+        village.meddler = Some(Box::new(move |at, _, datagram| {
+            lose_envelopes(datagram, |envelope| {
+                let is_copy = at == from && kind(envelope) == Kind::Data;
+                seen.set(seen.get() + u32::from(is_copy));
+                is_copy && seen.get() == 1
+            });
+        }));
+        let text = [pause_s as u8; 9];
+        let id = village.send(from, to, &text);
+        village.run(Span::from_millis(20));
+        assert_eq!(copies.get(), 1 + u32::from(is_hedged));
+        assert!(village.run_until_delivered(from, id, Span::from_secs(2)).is_some());
+        assert_eq!(village.times(to, &text), 1);
+    }
+}
+
 /// HYB-29.
 #[cfg(feature = "hybrid")]
 #[test]

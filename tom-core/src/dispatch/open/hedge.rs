@@ -7,6 +7,7 @@ use crate::crypto::Suite;
 use crate::delivery::Purpose;
 use crate::dispatch::World;
 use crate::egress::{Link, LinkRef};
+use crate::flow::Outgoing;
 use crate::identity::Keys;
 use crate::open::ring::Aim;
 use crate::routing::RouteQuery;
@@ -22,14 +23,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     #[inline(never)]
     pub(super) fn hedge(&mut self, idx: Idx, query: RouteQuery, first: LinkRef) -> Option<()> {
         let message = self.delivery.outbox.get(idx)?;
-        let is_first_seal = query.attempt == 0 && message.sends == 0 && message.session.is_none();
+        let is_first_copy = query.attempt == 0 && message.sends == 0;
         let is_awaited = message.purpose != Purpose::Protocol && !message.trace;
         let is_relayed = |link: &Link| link.handle != query.dst && is_cheap(link);
         let config = self.cx.config;
-        if !is_first_seal || !is_awaited || !config.serves_devices() || config.unlisted {
+        if !is_first_copy || !is_awaited || !config.serves_devices() || config.unlisted {
             return None;
         }
         self.cx.out.link_is(first, is_relayed).then_some(())?;
+        if message.session.is_some() {
+            let queue = Outgoing::to(self.session.contacts.get(message.contact)?)?;
+            queue.ends_pause_with(idx, self.cx.now).then_some(())?;
+        }
         let mut ring = self.open.ring()?;
         let aim = Aim {
             avoid: Some(first.id),
