@@ -14,6 +14,7 @@ COMMANDS = {
     "anchor": "anchor",
     "block": "block {address}",
     "call": "call {to[0]}/{service} -",
+    "cancel_invite": "invites --cancel {invite}",
     "close_port": "port {port} --close",
     "create_group": "group create {name}",
     "get_file": "get {transfer} --into {into}",
@@ -21,6 +22,7 @@ COMMANDS = {
     "groups": "group list",
     "invite": "invite",
     "invite_member": "group invite {group} {address}",
+    "invites": "invites",
     "join": "name Friend {invite}",
     "leave_group": "group leave {group}",
     "outbox": "outbox",
@@ -70,7 +72,7 @@ class Command(TomNode):
         if do == "transfers":
             return self._run("get") + self._run("outbox")
         answers = self._run(*words_for(do, fields), stdin=bytes.fromhex(fields.get("hex", "")))
-        return answers if do in ("outbox", "groups") or not answers else answers[-1]
+        return answers if do in ("outbox", "groups", "invites") or not answers else answers[-1]
 
     def send(self, to: str, text: str) -> bool:
         return bool(

@@ -62,6 +62,8 @@ const orders = {
     ),
   stop: () => tom.close(),
   invite: async () => ({ invite: await tom.invite() }),
+  invites: () => tom.invites(),
+  cancel_invite: ({ invite }) => tom.cancelInvite(invite),
   join: ({ invite }) => tom.join(invite),
   serve: async ({ service }) => void (await tom.serve(service, { onStream: () => {} })),
   call: ({ service, hex, to, grant, deadline_ms }) =>

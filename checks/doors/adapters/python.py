@@ -57,6 +57,10 @@ async def obey(node: Client, order: Any) -> object:
             await node.close()
         case "invite":
             return {"invite": await node.invite()}
+        case "invites":
+            return await node.invites()
+        case "cancel_invite":
+            await node.cancel_invite(order["invite"])
         case "join":
             await node.join(order["invite"])
         case "serve":

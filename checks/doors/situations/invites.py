@@ -1,11 +1,13 @@
 """Each form of an invite, and each use of one."""
 
+import socket
 from collections.abc import Callable
 from functools import partial
 from urllib.parse import quote
 
 from ..adapters.command import Command
 from ..adapters.door import HOST
+from ..adapters.libraries import NodeJs
 from ..adapters.local_api import LocalApi
 from ..scene import ABSENT, Scene, deliver
 from ..table import situation
@@ -94,3 +96,29 @@ def dials_nobody(scene: Scene) -> None:
     # A dial would have had as long as this later one.
     deliver(door, scene.stranger())
     expect("the links of the invite's maker", peer.ask("status")["links"], [])
+
+
+@situation("invite without a secret cannot be cancelled")
+def has_no_secret(scene: Scene) -> None:
+    door = scene.door
+    code = code_of(lambda: door.ask("cancel_invite", invite=door.invite))
+    expect("the code", code, "unsupported" if isinstance(door, NodeJs) else "invalid")
+
+
+@situation("invite is listed and cancelled", nodejs="its own node lacks the DHT", c="libtom lacks the DHT")
+def is_cancelled(scene: Scene) -> None:
+    """What a cancelled invite does in a DHT is tested in tom-engine/src/tests/rendezvous/cancel.rs."""
+    silent_router = scene.enter_context(socket.socket(type=socket.SOCK_DGRAM))
+    silent_router.bind(("127.0.0.1", 0))
+    folder = scene.folder(f'meet = true\ndht-router = ["127.0.0.1:{silent_router.getsockname()[1]}"]')
+    maker = scene.start(LocalApi, folder)
+    by_text, by_id, kept = made = [maker.ask("invite") for _ in range(3)]
+    maker.stop()
+
+    door = scene.open(folder)
+    expect("the list", [it["id"] for it in door.ask("invites")], [it["id"] for it in made])
+    door.ask("cancel_invite", invite=f"{PAGE}#{by_text['invite']}")
+    door.ask("cancel_invite", invite=by_id["id"])
+    expect("the code of a repetition", code_of(lambda: door.ask("cancel_invite", invite=by_id["id"])), "not_found")
+    door.kill()
+    expect("the list after a crash", [it["id"] for it in scene.start(LocalApi, folder).ask("invites")], [kept["id"]])

@@ -58,7 +58,7 @@ codes! {
     BadInvite = "bad_invite", FINAL;
     /// A message, call, post or folder is too large. Send it in parts.
     TooLarge = "too_large", FINAL;
-    /// The message, stream, transfer, group, post, port or name is not known here, or not any more.
+    /// The message, stream, transfer, group, post, port, invite or name is not known here, or not any more.
     NotFound = "not_found", FINAL;
     /// This node lacks the role or the grant for that.
     NotPermitted = "not_permitted", FINAL;

@@ -14,6 +14,7 @@ impl Request {
     pub(crate) const fn change(&self) -> Option<Change> {
         match self {
             Self::Join(_)
+            | Self::CancelInvite(_)
             | Self::OpenPort(_)
             | Self::ClosePort(_)
             | Self::Block(_)
@@ -56,6 +57,7 @@ impl Request {
             | Self::Peers(_)
             | Self::LookUp(_)
             | Self::Invite(_)
+            | Self::Invites(_)
             | Self::Keep(_)
             | Self::Dial(_)
             | Self::Anchor(_)

@@ -65,6 +65,8 @@ any_reply! {
     Peers(Vec<KnownPeer>),
     /// The reply to `invite`.
     Invite(Invite),
+    /// The reply to `invites`.
+    [skip] Invites(Vec<OpenInvite>),
     /// The reply to `join`.
     Joining(Joining),
     /// The reply to `anchor` and `set_anchor`.
@@ -296,6 +298,18 @@ replies! {
         warnings: Vec<String>,
         /// The name that the invite claims.
         name: Option<String>,
+        /// Its id, for `cancel_invite`. An invite without a secret has none.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        id: Option<String>,
+    }
+    /// An invite whose secret still works.
+    OpenInvite {
+        /// Its id, for `cancel_invite`.
+        id: String,
+        /// When its secret expires, in Unix seconds.
+        expires: u64,
+        /// The first 32 addresses that have asked for this node with its secret. Its holders can claim any address.
+        used_by: Vec<Address>,
     }
     /// The node has begun to dial the maker of an invite. The event `neighbour_up` or `unreachable` follows.
     Joining {

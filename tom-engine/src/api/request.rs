@@ -79,6 +79,13 @@ requests! {
         [/** Each `HOST:PORT` to put in the invite. Default: all of the node's addresses, and relays if it is behind a NAT. */ at: Vec<String>],
         [/** The name to claim in the invite. Default: the node's own name. */ name: Option<String>],
     }
+    /// Lists this node's invites that have a secret and still work, oldest first. Only one that was made with `meet` on and without `at` has a secret.
+    [skip] "invites" Invites -> Vec<reply::OpenInvite> {}
+    /// Ends an invite's secret, with which its holders find this node through the DHT. The address, places and relays in it stay true, and those who have met this node stay in touch.
+    [skip] "cancel_invite" CancelInvite -> reply::Done {
+        /// The invite, or its id.
+        invite: String,
+    }
     /// Dials the maker of an invite until they answer, and again whenever the link is lost.
     "join" Join -> reply::Joining {
         /// The invite, which begins with `tom://`.
@@ -120,7 +127,7 @@ requests! {
     }
     /// Lists the open ports.
     "ports" Ports -> Vec<reply::OpenedPort> {}
-    /// Closes every port and service to an address. Its messages get no proof, and it is not told of the block.
+    /// Closes every port and service to an address. Its messages get no proof, and it is not told of the block. The invites whose secret it has used are cancelled.
     "block" Block -> reply::Done {
         /// The address to block.
         address: Address,

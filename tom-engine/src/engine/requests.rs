@@ -175,16 +175,19 @@ impl<K: Keys> Engine<K> {
                 messenger.command(Command::LookUp(request.handle.to_handle()?))?;
                 Handled::OK
             }
-            Request::Invite(request) => {
-                let ticket = request
-                    .at
-                    .is_empty()
-                    .then(|| messenger.rendezvous.issue_ticket(&mut messenger.base))
-                    .flatten();
-                let invite = messenger
-                    .network
-                    .make_invite(&mut messenger.base, request, ticket)?;
-                Now(Reply::Invite(invite))
+            Request::Invite(request) => Now(Reply::Invite(messenger.rendezvous.make_invite(
+                &mut messenger.base,
+                &mut messenger.network,
+                request,
+            )?)),
+            Request::Invites(_) => Now(Reply::Invites(
+                messenger.rendezvous.list_invites(messenger.base.time())?,
+            )),
+            Request::CancelInvite(request) => {
+                messenger
+                    .rendezvous
+                    .cancel_invite(&mut messenger.base, &request)?;
+                Handled::OK
             }
             Request::Join(request) => Now(Reply::Joining(
                 messenger.peering().join_by_invite(&request)?,
@@ -235,6 +238,9 @@ impl<K: Keys> Engine<K> {
                 let given_up = Declines::of(messenger).check(Promise::Blocks)?;
                 let peer = request.address.0;
                 rooms.ports.block(&mut messenger.base.outputs, peer)?;
+                messenger
+                    .rendezvous
+                    .cancel_invites_of(&mut messenger.base, &peer);
                 messenger.command_if_hybrid(Command::Unprepare(peer));
                 messenger.base.wake();
                 if HAS_STREAMS {

@@ -178,6 +178,7 @@ impl<K: Keys> Network<K> {
                 .collect(),
             warnings: self.warnings(&invite.peer),
             name: invite.name,
+            id: None,
         })
     }
 

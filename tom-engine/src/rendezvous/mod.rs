@@ -3,6 +3,7 @@
 //! This decides what to read and write, and when. The driver has the board, and is trusted with nothing but that.
 
 mod invitees;
+mod invites;
 mod meeting;
 mod node;
 mod punch;

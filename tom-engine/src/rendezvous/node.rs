@@ -53,17 +53,6 @@ impl Rendezvous {
         }
     }
 
-    /// The ticket for a new invite, if this node uses a board.
-    pub(crate) fn issue_ticket<K: Keys>(&mut self, base: &mut Base<K>) -> Option<PublicKey> {
-        if !self.is_on() {
-            return None;
-        }
-        let ticket = self.tickets.issue(base.node.keys(), base.now, base.time());
-        self.store(&mut base.outputs);
-        base.wake();
-        ticket
-    }
-
     /// The user has turned to a contact. A friend to whom there is no link is then sought before others.
     pub(crate) fn seek_now<K: Keys>(
         &mut self,

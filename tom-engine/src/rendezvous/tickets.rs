@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 
 use tom_core::entropy::Drbg;
-use tom_core::identity::{Keys, PublicKey, SoftKeys};
+use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span, UnixTime};
 
 use super::invitees::{Invitee, Invitees, TicketName};
@@ -11,11 +11,15 @@ use super::record::{Knock, Secret};
 use super::task::{Task, pause};
 use super::{Action, BoardAnswer, Slot, Surroundings};
 use crate::store_key::BadRecord;
-use crate::wire::{Reader, hash};
+use crate::wire::Reader;
 
 const WEEK: Span = Span::from_secs(7 * 86_400);
-/// Those of this week and the last, and a public node's own key.
-const MAX_ISSUED: usize = 3;
+/// The tickets of invites. Each costs reads of the board.
+pub(super) const MAX_INVITES: usize = 16;
+/// A public node's own key is a ticket too.
+const MAX_ISSUED: usize = MAX_INVITES + 1;
+/// For each ticket.
+const MAX_USERS: usize = 32;
 const MAX_HELD: usize = 8;
 /// For each ticket.
 const MAX_CALLERS: usize = 8;
@@ -35,13 +39,16 @@ const ISSUED: u8 = 1;
 const HELD: u8 = 2;
 const INVITEE_OF_0_6: u8 = 3;
 const INVITEE: u8 = 4;
+const USER: u8 = 5;
 
 /// A ticket of this node, whose slot it reads.
 #[derive(Debug)]
 pub(super) struct Issued {
-    ticket: PublicKey,
+    pub(super) ticket: PublicKey,
     /// `None` for a public node's own key.
-    expiry: Option<UnixTime>,
+    pub(super) expiry: Option<UnixTime>,
+    /// Those who have ever knocked with it.
+    pub(super) users: Vec<PublicKey>,
     pub(super) read: Task,
     last_news: Instant,
     last_knock: Option<Knock>,
@@ -50,8 +57,31 @@ pub(super) struct Issued {
 }
 
 impl Issued {
-    fn name(&self) -> TicketName {
-        crate::wire::prefix(self.ticket.as_bytes())
+    pub(super) fn name(&self) -> TicketName {
+        name_of(&self.ticket)
+    }
+
+    /// Whether it is the ticket of an invite that still works.
+    pub(super) fn is_open(&self, time: UnixTime) -> bool {
+        self.expiry.is_some_and(|expiry| time < expiry)
+    }
+
+    fn note_user(&mut self, peer: PublicKey) {
+        if self.expiry.is_some() && !self.may_be_known_to(&peer) {
+            self.users.push(peer);
+        }
+    }
+
+    /// A full list may lack anybody. Spec RDV-20.
+    pub(super) fn may_be_known_to(&self, peer: &PublicKey) -> bool {
+        self.users.len() == MAX_USERS || self.users.contains(peer)
+    }
+
+    /// The last to knock may have found the list full.
+    fn has_blocked_user(&self, around: &Surroundings<'_>) -> bool {
+        let last = self.last_knock.as_ref().map(|knock| &knock.writer);
+        let mut users = self.users.iter().chain(last);
+        users.any(|user| around.ports.is_blocked(user))
     }
 
     /// Spec RDV-18.
@@ -152,35 +182,33 @@ pub(super) fn push_bounded<T>(list: &mut Vec<T>, capacity: usize, item: T) {
     list.push(item);
 }
 
+pub(super) fn name_of(ticket: &PublicKey) -> TicketName {
+    crate::wire::prefix(ticket.as_bytes())
+}
+
 pub(super) const fn week_of(time: UnixTime) -> u32 {
     (time.as_secs() / WEEK.as_secs()) as u32
 }
 
 impl Tickets {
-    /// The ticket for an invite that is made now. Spec RDV-5.
-    pub(super) fn issue(
-        &mut self,
-        keys: &dyn Keys,
-        now: Instant,
-        time: UnixTime,
-    ) -> Option<PublicKey> {
-        let private = keys.agree(&keys.public().to_x()).ok()?;
-        let week = u64::from(week_of(time)).to_le_bytes();
-        let seed = hash(&[b"ToM1-week", private.as_bytes(), &week]);
-        let ticket = *SoftKeys::from_seed(seed).public();
+    /// An invite with this ticket was made now. Spec RDV-5.
+    pub(super) fn issue(&mut self, ticket: PublicKey, now: Instant, time: UnixTime) {
+        self.issued
+            .retain(|issued| issued.expiry.is_none() || issued.is_open(time));
         self.listen(ticket, Some(time.plus(WEEK)), now);
-        Some(ticket)
     }
 
     pub(super) fn listen(&mut self, ticket: PublicKey, expiry: Option<UnixTime>, now: Instant) {
         let earlier = self.issued.extract_if(.., |it| it.ticket == ticket).next();
+        let (users, callers) = earlier.map(|it| (it.users, it.callers)).unwrap_or_default();
         let issued = Issued {
             ticket,
             expiry,
+            users,
             read: Task::at(now),
             last_news: now,
             last_knock: None,
-            callers: earlier.map(|it| it.callers).unwrap_or_default(),
+            callers,
         };
         push_bounded(&mut self.issued, MAX_ISSUED, issued);
     }
@@ -228,27 +256,34 @@ impl Tickets {
             held.take_answer(now, answer, rng);
         }
         let count = self.issued.len();
-        let issued = self
-            .issued
-            .iter_mut()
-            .find(|issued| issued.read.awaits(slot))?;
+        let mut all = self.issued.iter_mut().enumerate();
+        let (index, issued) = all.find(|(_, issued)| issued.read.awaits(slot))?;
         let knock = answer.record().and_then(|it| Knock::open(&slot, it));
         let new = knock.filter(|knock| issued.last_knock.replace(*knock) != Some(*knock));
         if let Some(knock) = new {
             // Others may be knocking too.
             issued.last_news = now;
             issued.note_caller(knock.writer, now);
+            issued.note_user(knock.writer);
         }
+        // The newest invite is the likeliest to be used, so earlier ones do not slow it.
+        let rank = match issued.expiry {
+            Some(_) => count - index,
+            None => count.min(2),
+        };
+        let pause = pause(now.since(issued.last_news), rank);
         issued
             .read
-            .finish(now, pause(now.since(issued.last_news), count));
+            .finish(now, pause.max(Span::from_secs(rank as u64)));
         Some(new?.writer)
     }
 
-    /// Drops what has lapsed, is done or is blocked. Spec RDV-3 to RDV-6.
+    /// Drops what has lapsed, is done or is blocked. Spec RDV-3 to RDV-6, RDV-20.
     pub(super) fn review(&mut self, around: &Surroundings<'_>) {
-        self.issued
-            .retain(|issued| issued.expiry.is_none_or(|expiry| around.time < expiry));
+        self.issued.retain(|issued| {
+            let works = || issued.is_open(around.time) && !issued.has_blocked_user(around);
+            issued.expiry.is_none() || works()
+        });
         self.held.retain_mut(|held| {
             let expiry = *held.expiry.get_or_insert(around.time.plus(WEEK));
             held.is_linked = around.links.has(&held.maker);
@@ -290,6 +325,14 @@ impl Tickets {
             record.extend(invitee.ticket);
             record.extend(invitee.week.to_le_bytes());
         }
+        // Release 0.6 reads up to the first kind of entry that it does not know.
+        for issued in &self.issued {
+            for user in &issued.users {
+                record.push(USER);
+                record.extend(user.as_bytes());
+                record.extend(issued.name());
+            }
+        }
         if record == self.stored {
             return None;
         }
@@ -321,16 +364,28 @@ impl Tickets {
                     push_bounded(&mut self.held, MAX_HELD, Held::new(maker, key, expiry, now));
                 }
             }
-            INVITEE_OF_0_6 => self.invitees.admit(Invitee {
-                peer: key,
-                ticket: TicketName::default(),
-                week: 0,
-            }),
+            INVITEE_OF_0_6 => {
+                // It may have come with any of them. Spec RDV-20.
+                for issued in &mut self.issued {
+                    issued.note_user(key);
+                }
+                self.invitees.admit(Invitee {
+                    peer: key,
+                    ticket: TicketName::default(),
+                    week: 0,
+                });
+            }
             INVITEE => self.invitees.admit(Invitee {
                 peer: key,
                 ticket: reader.array()?,
                 week: reader.u32()?,
             }),
+            USER => {
+                let name: TicketName = reader.array()?;
+                for issued in self.issued.iter_mut().filter(|it| it.name() == name) {
+                    issued.note_user(key);
+                }
+            }
             _ => return None,
         }
         Some(())

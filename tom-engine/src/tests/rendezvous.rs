@@ -1,5 +1,7 @@
 //! Spec: rendezvous. Only the board knows where these nodes are. The simulator and the NAT lab add real NATs.
 
+mod cancel;
+
 use super::*;
 use crate::api::{Code, request};
 use crate::{BoardAnswer, Slot};
@@ -224,8 +226,12 @@ fn many_people_use_an_old_invite_at_once() {
 
 #[test]
 fn many_keys_with_one_invite_displace_no_earlier_invitee() {
-    let mut homes = Homes::linked();
+    let mut homes = Homes::new();
+    homes.start(1);
+    homes.start(2);
     let invite = homes.invite(1);
+    homes.join(2, &invite);
+    homes.run(150);
     homes.net.stop(2);
     for number in 10..50 {
         homes.start(number);

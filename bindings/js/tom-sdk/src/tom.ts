@@ -110,6 +110,16 @@ export class Tom {
     return (await patiently(this.#link, { do: "invite" })).invite;
   }
 
+  /** The invites that have a secret and still work. Only those of an attached `tom node --meet` have one. */
+  invites(): Promise<api.OpenInvite[]> {
+    return patiently(this.#link, { do: "invites" });
+  }
+
+  /** Ends the secret of such an invite, given as its link or its id. The address and the places in it stay true. */
+  async cancelInvite(invite: string): Promise<void> {
+    await this.request({ do: "cancel_invite", invite });
+  }
+
   /**
    * Sends a message, and resolves to its id only once the recipient's proof arrives. `to` is an address or an invite.
    */

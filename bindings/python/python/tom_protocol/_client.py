@@ -448,6 +448,17 @@ class Client(AsyncCalls):
         except RefusedError as refusal:
             raise InvalidError(str(refusal), refusal.code) from None
 
+    async def invites(self) -> list[api.OpenInvite]:
+        """The invites that have a secret and still work, oldest first. Only those made with `meet` have one."""
+        return await self.call({"do": "invites"})
+
+    async def cancel_invite(self, invite: str) -> None:
+        """Ends the secret of an invite, given as its link or its id, so that it finds this node in the DHT no more.
+
+        The address and the places in it stay true, and those who have met this node stay in touch.
+        """
+        await self.call({"do": "cancel_invite", "invite": invite})
+
     async def join(self, invite: str) -> str:
         """Starts dialling the node that made an invite, and returns its address."""
         return await self._started().join(invite)

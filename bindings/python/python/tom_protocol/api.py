@@ -148,7 +148,8 @@ class Anchor(_Anchor, TypedDict, total=False):
 AnchorAnswer: TypeAlias = Anchor
 
 class BlockRequest(TypedDict):
-    """Closes every port and service to an address. Its messages get no proof, and it is not told of the block."""
+    """Closes every port and service to an address. Its messages get no proof, and it is not told of the block. The
+    invites whose secret it has used are cancelled."""
     address: Address  # The address to block.
     do: Literal["block"]
 
@@ -199,6 +200,14 @@ class Called(TypedDict):
     retry: bool  # Whether another call may succeed. If the outcome is `unknown`, that could run it twice.
 
 CallAnswer: TypeAlias = Called
+
+class CancelInviteRequest(TypedDict):
+    """Ends an invite's secret, with which its holders find this node through the DHT. The address, places and relays in
+    it stay true, and those who have met this node stay in touch."""
+    do: Literal["cancel_invite"]
+    invite: str  # The invite, or its id.
+
+CancelInviteAnswer: TypeAlias = Done
 
 class CancelTransferRequest(TypedDict):
     """Declines an offered file, or cancels a transfer."""
@@ -414,14 +423,17 @@ class InviteRequest(_InviteRequest, TypedDict, total=False):
     at: list[str]  # Each `HOST:PORT` to put in the invite. Default: all of the node's addresses, and relays if it is behind a NAT.
     name: str | None  # The name to claim in the invite. Default: the node's own name.
 
-class Invite(TypedDict):
-    """An invite with which others can reach this node."""
+class _Invite(TypedDict):
     address: Address  # This node's address, as the invite names it.
     invite: str  # The invite's text, which begins with `tom://`.
     name: str | None  # The name that the invite claims.
     places: list[str]  # Each `HOST:PORT` that the invite names.
     relays: list[str]  # Each relay that the invite names, as `ADDRESS@HOST:PORT`.
     warnings: list[str]  # What may keep the invite from working, in words for people. The wording may change.
+
+class Invite(_Invite, TypedDict, total=False):
+    """An invite with which others can reach this node."""
+    id: str | None  # Its id, for `cancel_invite`. An invite without a secret has none.
 
 InviteAnswer: TypeAlias = Invite
 
@@ -432,6 +444,19 @@ class InviteMemberRequest(TypedDict):
     group: Hex  # The group's id.
 
 InviteMemberAnswer: TypeAlias = Done
+
+class InvitesRequest(TypedDict):
+    """Lists this node's invites that have a secret and still work, oldest first. Only one that was made with `meet` on
+    and without `at` has a secret."""
+    do: Literal["invites"]
+
+class OpenInvite(TypedDict):
+    """An invite whose secret still works."""
+    expires: int  # When its secret expires, in Unix seconds.
+    id: str  # Its id, for `cancel_invite`.
+    used_by: list[Address]  # The first 32 addresses that have asked for this node with its secret. Its holders can claim any address.
+
+InvitesAnswer: TypeAlias = list[OpenInvite]
 
 class JoinRequest(TypedDict):
     """Dials the maker of an invite until they answer, and again whenever the link is lost."""
@@ -1411,6 +1436,7 @@ Request: TypeAlias = (
     | BlockedRequest
     | BroadcastRequest
     | CallRequest
+    | CancelInviteRequest
     | CancelTransferRequest
     | ClosePortRequest
     | ConfirmGrantsRequest
@@ -1429,6 +1455,7 @@ Request: TypeAlias = (
     | GroupsRequest
     | InviteRequest
     | InviteMemberRequest
+    | InvitesRequest
     | JoinRequest
     | KeepRequest
     | LeaveGroupRequest

@@ -218,6 +218,8 @@ class Client(BlockingCalls):
     outbox = _blocking(AsyncClient.outbox)
     recall = _blocking(AsyncClient.recall)
     invite = _blocking(AsyncClient.invite)
+    invites = _blocking(AsyncClient.invites)
+    cancel_invite = _blocking(AsyncClient.cancel_invite)
     join = _blocking(AsyncClient.join)
     status = _blocking(AsyncClient.status)
     role = _blocking(AsyncClient.role)

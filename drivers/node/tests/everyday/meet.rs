@@ -75,6 +75,31 @@ fn an_invite_whose_place_is_dead_works_through_the_dht() {
 }
 
 #[test]
+fn invites_are_listed_and_cancelled_whether_or_not_the_node_runs() {
+    let dht = dht();
+    let [ann, eve] = ["ann", "eve"].map(Dir::new);
+    let flags = [&LOCAL[..], &["--meet", "--dht-router", &dht.bootstrap[0]]].concat();
+    let _ann = Node::start(&ann, &flags);
+    let [cancelled, _unused, used] = [(); 3].map(|()| ok(&ann, &["invite"]));
+    let listed = || ok(&ann, &["--json", "invites"]).lines().count();
+    assert!(ok(&ann, &["invites", "--cancel", &cancelled]).starts_with("cancelled"));
+    assert_eq!(ann.run(&["invites", "--cancel", &cancelled]).0, 2);
+
+    let _eve = Node::start(&eve, &[&flags[..], &["--join", used.trim()]].concat());
+    let address = ok(&eve, &["id"]);
+    let address = address.trim();
+    wait_for("the knock", || ok(&ann, &["invites"]).contains(address));
+    ok(&ann, &["stop"]);
+    assert_eq!(listed(), 2);
+    let (code, _, note) = ann.run(&["block", address]);
+    assert!(code == 0 && note.contains("is cancelled"), "{note}");
+    assert!(note.contains("can still find you"), "{note}");
+    assert_eq!(listed(), 1);
+    ok(&ann, &["invites", "--cancel", "all"]);
+    assert_eq!(listed(), 0);
+}
+
+#[test]
 fn a_running_node_behind_a_proxy_refuses_it() {
     let dir = Dir::new("meet");
     let flags = [

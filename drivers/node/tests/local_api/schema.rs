@@ -304,6 +304,12 @@ fn every_request_and_its_answers_match_the_schema() {
     let mut attached = Api::tcp(&dir);
     attached.ask(json!({ "do": "attach", "bytes_per_s": 960, "metered": true }));
     owner.ask(json!({ "do": "meet" }));
+    let invite = done(&mut owner, json!({ "do": "invite" }));
+    assert_ne!(done(&mut owner, json!({ "do": "invites" })), json!([]));
+    done(
+        &mut owner,
+        json!({ "do": "cancel_invite", "invite": invite["id"] }),
+    );
     owner.ask(json!({ "do": "status" }));
     owner.ask(json!({ "do": "shutdown" }));
 

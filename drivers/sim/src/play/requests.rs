@@ -123,6 +123,8 @@ const MAKERS: [Maker; Request::NAMES.len()] = [
     |_| r::Peers::new().into(),
     |a| r::LookUp::new(Hex(a.peer.0.handle().0.into())).into(),
     |_| r::Invite::new().into(),
+    |_| r::Invites::new().into(),
+    |a| r::CancelInvite::new(format!("tom://{}", a.place)).into(),
     |a| r::Join::new(format!("tom://{}", a.place)).into(),
     |a| r::Keep::new(a.place).into(),
     |a| r::Dial::new(a.place).retry(a.coin).into(),

@@ -36,7 +36,7 @@ _REPEATABLE = {
     *("accept", "anchor", "blocked", "contacts", "dial", "encryption", "find", "grants", "groups", "invite", "join"),
     *("keep", "members", "offers", "open_port", "outbox", "path", "peers", "people", "ports", "posts", "proofs"),
     *("publications", "safety_number", "serve", "services", "status", "subscribe", "subscriptions"),
-    *("get_file", "transfer_status", "transfers", "version"),
+    *("get_file", "invites", "transfer_status", "transfers", "version"),
 }
 
 

@@ -18,7 +18,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     (
         "People",
         &[
-            "peers", "name", "names", "verify", "block", "unblock", "unpin", "anchor",
+            "peers", "name", "names", "verify", "invites", "block", "unblock", "unpin", "anchor",
         ],
     ),
     (

@@ -87,6 +87,9 @@ enum What {
     Bot(bot::BotArgs),
     /// Print an invite to the running node, and its QR code
     Invite(invite::InviteArgs),
+    /// List or cancel the invites by which others find you through the DHT
+    #[cfg(feature = "cli")]
+    Invites(people::invites::InvitesArgs),
     /// Name somebody, and join them if you give their invite
     Name(names::NameArgs),
     /// List the names you have given
@@ -260,6 +263,8 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Listen(args) => block_on(listen::run(&common, args)),
         What::Chat(args) => block_on(chat::run(&common, args)),
         What::Invite(args) => block_on(invite::run(&common, args)),
+        #[cfg(feature = "cli")]
+        What::Invites(args) => block_on(people::invites::run(&common, args)),
         What::Name(args) => block_on(names::name(&common, &args)),
         What::Names => names::names(&common),
         #[cfg(feature = "cli")]

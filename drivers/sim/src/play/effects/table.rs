@@ -76,6 +76,9 @@ pub(in crate::play) const EFFECTS: [(&str, Option<Effect>); Request::NAMES.len()
         ("peers", NONE),
         ("look_up", NONE),
         ("invite", NONE),
+        ("invites", NONE),
+        // The hunt names only invites without a secret, which are refused.
+        ("cancel_invite", NONE),
         ("join", probed(MetInRun, "the inviter has a link to this node", probes::LINK, &[])),
         ("keep", probed(MetInRun, "the peer has a link to this node", probes::LINK, &[])),
         ("dial", probed(AtOnce, "the peer has a link to this node, if the reply says so", probes::DIAL, &[])),

@@ -2,6 +2,7 @@
 
 use clap::Subcommand;
 use serde_json::json;
+use tom::Address;
 use tom::api::request;
 
 use crate::shared::decisions::{change, list};
@@ -28,7 +29,7 @@ pub(crate) async fn run(common: &Common, what: What) -> anyhow::Result<u8> {
         What::Block { who: Some(who) } => {
             let who = who::find(common, &who).await?;
             let done = format!("{} is blocked; `tom unblock` lifts that", who.in_full());
-            change(common, request::Block::new(who.address.into()).into(), done).await?;
+            block(common, who.address, done).await?;
         }
         What::Unblock { who } => {
             let who = who::find(common, &who).await?;
@@ -42,6 +43,28 @@ pub(crate) async fn run(common: &Common, what: What) -> anyhow::Result<u8> {
         }
     }
     Ok(DONE)
+}
+
+#[cfg(feature = "cli")]
+async fn block(common: &Common, address: Address, done: String) -> anyhow::Result<()> {
+    use crate::shared::host::Host;
+    use crate::shared::output::say;
+
+    let host = Host::for_settings(common).await?;
+    let blocked = async { super::invites::block(&mut host.talk().await?, address).await }.await;
+    host.end().await;
+    let (answer, about_invites) = blocked?;
+    common.report(answer, done);
+    if let Some(text) = about_invites {
+        say::note(json!({ "invites": true }), &text);
+    }
+    Ok(())
+}
+
+/// A router's invites have no secret.
+#[cfg(not(feature = "cli"))]
+async fn block(common: &Common, address: Address, done: String) -> anyhow::Result<()> {
+    change(common, request::Block::new(address.into()).into(), done).await
 }
 
 async fn list_blocked(common: &Common) -> anyhow::Result<()> {

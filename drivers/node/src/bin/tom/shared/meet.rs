@@ -21,7 +21,9 @@ const QUESTION: &str = "\
 Outside its own network, this invite works only if both ends meet through the BitTorrent DHT.
   - The DHT's nodes see that two IP addresses share a record. They see no name and no message.
   - Your provider or employer sees BitTorrent traffic.
-  - Your contacts, and whoever uses your invite, can look up your IP address. A block ends that.
+  - Your contacts, and whoever uses your invite, can look up your IP address there.
+    A block ends that for one person, and cancels the invites that they have used there.
+    Any other invite works for a week, unless you cancel it with `tom invites`.
 Meet through the DHT from now on? [y/N]";
 
 /// Whether an invite is meant for other machines, and names nothing that works from another network.

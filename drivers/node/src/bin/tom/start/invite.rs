@@ -91,6 +91,11 @@ pub(crate) async fn run(common: &Common, args: InviteArgs) -> anyhow::Result<u8>
         say::line(&link);
         return Ok(DONE);
     }
+    if let Some(id) = &made.id {
+        say::aside(format_args!(
+            "`tom invites --cancel {id}` ends this invite's use of the DHT"
+        ));
+    }
     say::aside(match page {
         Some(_) => "open this link, or point a phone's camera at the code",
         None => {

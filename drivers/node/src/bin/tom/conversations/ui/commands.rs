@@ -44,10 +44,14 @@ impl Model<'_> {
             ("read", "") => self.history.mark_all_read(&self.view.open),
             ("block", "") => {
                 let address = self.person()?;
-                self.ask(request::Block::new(address.into())).await?;
+                let mut node = self.host.talk().await?;
+                let (_, about_invites) = crate::people::invites::block(&mut node, address).await?;
                 self.history.forget(&self.view.open);
                 self.open(String::new());
-                return Ok("blocked; `tom unblock` undoes that".into());
+                return Ok(match about_invites {
+                    Some(text) => format!("blocked; {text}"),
+                    None => "blocked; `tom unblock` undoes that".into(),
+                });
             }
             ("invite", "") => self.make_invite().await?,
             ("invite", who) => return self.invite_member(who).await,

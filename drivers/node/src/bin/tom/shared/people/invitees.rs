@@ -1,6 +1,6 @@
 //! Who has joined by the user's invite, so that their claimed name needs no mark.
 //!
-//! An invite holds no secret. So an *invitee* is whoever has dialled this node, and is linked with it in the week after
+//! A dial shows no invite. So an *invitee* is whoever has dialled this node, and is linked with it in the week after
 //! `tom invite`. That may be a stranger, so an invitee's name gives no right, and means nobody once another has claimed
 //! it too.
 
