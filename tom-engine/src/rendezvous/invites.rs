@@ -55,7 +55,9 @@ impl Rendezvous {
         &self,
         time: UnixTime,
     ) -> Result<Vec<reply::OpenInvite>, RequestError> {
-        ensure_built()?;
+        if !HAS_RENDEZVOUS {
+            return Err(unsupported());
+        }
         let describe = |issued: &Issued| reply::OpenInvite {
             id: Hex(issued.name().into()).to_string(),
             expires: issued.expiry.map_or(0, UnixTime::as_secs),
@@ -69,7 +71,9 @@ impl Rendezvous {
         base: &mut Base<K>,
         request: &request::CancelInvite,
     ) -> Result<(), RequestError> {
-        ensure_built()?;
+        if !HAS_RENDEZVOUS {
+            return Err(unsupported());
+        }
         let id = id_in(&request.invite)?;
         let is_meant = |issued: &Issued| issued.name()[..] == id.0;
         if !self.open(base.time()).any(is_meant) {
@@ -96,12 +100,9 @@ impl Rendezvous {
     }
 }
 
-fn ensure_built() -> Result<(), RequestError> {
-    if HAS_RENDEZVOUS {
-        return Ok(());
-    }
+fn unsupported() -> RequestError {
     let why = "this build lacks the DHT, so its invites have no secret";
-    Err(RequestError::coded(Code::Unsupported, why))
+    RequestError::coded(Code::Unsupported, why)
 }
 
 /// The text is an invite, or its id.
