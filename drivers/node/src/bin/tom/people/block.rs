@@ -48,10 +48,11 @@ pub(crate) async fn run(common: &Common, what: What) -> anyhow::Result<u8> {
 #[cfg(feature = "cli")]
 async fn block(common: &Common, address: Address, done: String) -> anyhow::Result<()> {
     use crate::shared::host::Host;
+    use crate::shared::open_invites;
     use crate::shared::output::say;
 
     let host = Host::for_settings(common).await?;
-    let blocked = async { super::invites::block(&mut host.talk().await?, address).await }.await;
+    let blocked = async { open_invites::block(&mut host.talk().await?, address).await }.await;
     host.end().await;
     let (answer, about_invites) = blocked?;
     common.report(answer, done);

@@ -7,6 +7,8 @@ pub(crate) mod decisions;
 pub(crate) mod encryption;
 pub(crate) mod host;
 pub(crate) mod meet;
+#[cfg(feature = "cli")]
+pub(crate) mod open_invites;
 pub(crate) mod options;
 pub(crate) mod output;
 pub(crate) mod people;

@@ -45,7 +45,8 @@ impl Model<'_> {
             ("block", "") => {
                 let address = self.person()?;
                 let mut node = self.host.talk().await?;
-                let (_, about_invites) = crate::people::invites::block(&mut node, address).await?;
+                let (_, about_invites) =
+                    crate::shared::open_invites::block(&mut node, address).await?;
                 self.history.forget(&self.view.open);
                 self.open(String::new());
                 return Ok(match about_invites {
