@@ -23,8 +23,8 @@ const fn wide(n: Count) -> u64 {
     clippy::cast_possible_truncation,
     reason = "the compiler evaluates it"
 )]
-const PLACES: [u8; 80] = {
-    let (mut places, mut place) = ([0; 80], 0);
+const PLACES: [u8; 73] = {
+    let (mut places, mut place) = ([0; _], 0);
     while place < DropReason::ALL.len() {
         places[DropReason::ALL[place].code() as usize] = place as u8;
         place += 1;
@@ -32,18 +32,12 @@ const PLACES: [u8; 80] = {
     places
 };
 
-/// Without an allocator the gaps stay, since flash is scarcer there than RAM.
-const DROP_COUNTERS: usize = if cfg!(feature = "heap") {
-    DropReason::ALL.len()
-} else {
-    PLACES.len()
-};
+const DROP_COUNTERS: usize = DropReason::ALL.len();
 
 #[inline(always)]
 fn place(reason: DropReason) -> usize {
     let code = usize::from(reason.code());
-    let place = PLACES.get(code).filter(|_| cfg!(feature = "heap"));
-    place.map_or(code, |place| usize::from(*place))
+    PLACES.get(code).map_or(code, |place| usize::from(*place))
 }
 
 /// A node's counters since it started.

@@ -38,16 +38,10 @@ pub struct FixedSlab<T, const N: usize> {
 }
 
 /// All `N` cells. They are made vacant the first time.
+#[inline(never)]
 fn all<C: Default, const N: usize>(cells: &mut heapless::Vec<C, N>) -> &mut [C] {
-    #[cold]
-    #[inline(never)]
-    fn make<C: Default, const N: usize>(cells: &mut heapless::Vec<C, N>) {
-        for _ in 0..N {
-            let _fits = cells.push(C::default());
-        }
-    }
-    if cells.len() != N {
-        make(cells);
+    for _ in cells.len()..N {
+        let _fits = cells.push(C::default());
     }
     cells
 }

@@ -10,6 +10,8 @@ use super::{Idx, Lent};
 pub(crate) struct Grown<C> {
     pub(super) cells: Box<[C]>,
     pub(super) limit: u32,
+    /// It lies in what would be padding.
+    is_lazy: bool,
 }
 
 /// Small cells grow by about this many bytes at a time, to save allocations.
@@ -20,9 +22,15 @@ impl<C: Default> Grown<C> {
         self.limit
     }
 
+    /// Whether its cells are allocated on first use.
+    pub(crate) const fn is_lazy(&self) -> bool {
+        self.is_lazy
+    }
+
     /// Allocates all cells at once.
     pub(crate) fn whole(limit: u32) -> Self {
         let mut grown = Self::lazy(limit);
+        grown.is_lazy = false;
         grown.grow(grown.limit);
         grown
     }
@@ -32,6 +40,7 @@ impl<C: Default> Grown<C> {
         Self {
             cells: Box::default(),
             limit: limit.min(Idx::MAX_SLOTS),
+            is_lazy: true,
         }
     }
 

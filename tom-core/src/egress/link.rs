@@ -36,9 +36,11 @@ pub(crate) struct Speed {
 impl Speed {
     pub(crate) fn new(bytes_per_second: u32, round_trip: Span) -> Self {
         let bytes_per_second = u16::try_from(bytes_per_second).unwrap_or(u16::MAX);
+        // A 64-bit division would take 900 bytes of flash.
+        let millis = u32::try_from(round_trip.as_millis()).unwrap_or(u32::MAX);
         Self {
             bytes_per_second: NonZeroU16::new(bytes_per_second).unwrap_or(NonZeroU16::MIN),
-            round_trip: u16::try_from(round_trip.as_millis().div_ceil(100)).unwrap_or(u16::MAX),
+            round_trip: u16::try_from(millis.div_ceil(100)).unwrap_or(u16::MAX),
         }
     }
 

@@ -25,8 +25,6 @@ type Joined = ();
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub struct Heap {
     limits: Capacities,
-    /// Whether entries are allocated on first use.
-    lazy: bool,
     states: States,
     links: HeapTable<Link>,
     contacts: HeapTable<Contact>,
@@ -49,27 +47,19 @@ pub struct Heap {
     probe_timers: HeapTimers,
     jobs: HeapSlab<Job>,
     pool: HeapPool,
-    scratch: Scratch,
+    /// The buffer in which envelopes are sealed. All tables are lazy if this is.
+    scratch: Grown<u8>,
     /// The tables of the open network, if the node takes part.
     open: Joined,
 }
 
-/// The buffer in which envelopes are sealed. Nothing in it is needed after the input that wrote it.
-#[derive(Clone, Debug)]
-struct Scratch {
-    bytes: Grown<u8>,
-    /// Whether it is freed before the next input.
-    lazy: bool,
-}
-
-impl Scratch {
-    #[inline]
-    fn lend(&mut self) -> Lent<'_, u8> {
-        if self.lazy {
-            self.bytes = Grown::lazy(self.bytes.limit());
-        }
-        self.bytes.lend()
+/// Nothing in the buffer is needed after the input that wrote it, so a lazy one is freed before the next.
+#[inline]
+fn lend_scratch(scratch: &mut Grown<u8>) -> Lent<'_, u8> {
+    if scratch.is_lazy() {
+        *scratch = Grown::lazy(scratch.limit());
     }
+    scratch.lend()
 }
 
 impl Heap {
@@ -79,7 +69,6 @@ impl Heap {
     pub fn with_capacities(limits: Capacities) -> Self {
         Self {
             limits,
-            lazy: false,
             states: States::unseeded(),
             links: HeapTable::new(limits.links),
             contacts: HeapTable::new(limits.contacts),
@@ -101,10 +90,7 @@ impl Heap {
             probe_timers: HeapTimers::new(limits.asks),
             jobs: HeapSlab::new(limits.jobs),
             pool: HeapPool::new(limits.blocks),
-            scratch: Scratch {
-                bytes: Grown::whole(limits.scratch),
-                lazy: false,
-            },
+            scratch: Grown::whole(limits.scratch),
             open: Joined::default(),
         }
     }
@@ -119,7 +105,6 @@ impl Heap {
     pub fn on_demand(limits: Capacities) -> Self {
         Self {
             limits,
-            lazy: true,
             states: States::unseeded(),
             links: HeapTable::lazy(limits.links),
             contacts: HeapTable::lazy(limits.contacts),
@@ -141,10 +126,7 @@ impl Heap {
             probe_timers: HeapTimers::lazy(limits.asks),
             jobs: HeapSlab::lazy(limits.jobs),
             pool: HeapPool::lazy(limits.blocks),
-            scratch: Scratch {
-                bytes: Grown::lazy(limits.scratch),
-                lazy: true,
-            },
+            scratch: Grown::lazy(limits.scratch),
             open: Joined::default(),
         }
     }
@@ -175,7 +157,10 @@ impl Storage for Heap {
     #[cfg(feature = "open")]
     fn join(&mut self, settings: &crate::config::Settings, seed: &Seed, now: Instant) -> bool {
         self.open = Some(Box::new(crate::open::Stores::new(
-            settings, seed, now, self.lazy,
+            settings,
+            seed,
+            now,
+            self.scratch.is_lazy(),
         )));
         true
     }
@@ -186,7 +171,7 @@ impl Storage for Heap {
     }
 
     fn give_back(&mut self) {
-        if !self.lazy {
+        if !self.scratch.is_lazy() {
             return;
         }
         self.links.give_back();
@@ -216,5 +201,5 @@ impl Storage for Heap {
         }
     }
 
-    super::storage_methods!(Scratch::lend, lend_open, Grown::lend);
+    super::storage_methods!(lend_scratch, lend_open, Grown::lend);
 }
