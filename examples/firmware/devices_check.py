@@ -301,6 +301,38 @@ def check_switch(bench: Bench) -> str:
     return "a repeated `toggle` ran once; a damaged page is refused, and one that leads nowhere reverted"
 
 
+def check_recovery(bench: Bench) -> str:
+    stolen = bench.start_node("stolen", *ANY_PORT)
+    joins = (*ANY_PORT, "--seed", f"{stolen['address']}@{stolen['listen']}")
+    recovery = ("--recovery", bench.start_node("recovery", *joins)["address"])
+    heir = bench.start_node("heir", *joins)
+    first = bench.provision("stolen", stolen, stolen["listen"], *recovery)
+    board = PcBoard(bench, "switch")
+    device = bench.board_address()
+    thief = Owner(bench, "stolen", device)
+    thief.expect("started off")
+    thief.send(bench.provision("stolen", stolen, stolen["listen"], file="new.bin"))
+    thief.expect("page refused")
+    bench.kill("inbox")
+    (bench.folder / "inbox.log").unlink()
+
+    def send_as_recovery_key(command: bytes) -> None:
+        bench.tom("recovery", "send", "--wait", str(PATIENCE), device, "-", stdin=command)
+
+    owner = Owner(bench, "heir", device)
+    send_as_recovery_key(bench.provision("heir", heir, heir["listen"], *recovery, file="new.bin"))
+    owner.expect("page kept", "page kept")
+    thief.submit(b"on")
+    thief.submit(first)
+    for refused in (first, b"on"):
+        send_as_recovery_key(refused)
+        owner.expect("page refused")
+    owner.send(b"reboot")
+    board.run_until("the reboot", lambda: "started off" in owner.reports())
+    assert "on" not in board.logged("relay ")
+    return "the recovery key gives the switch a new owner and gateway; neither it nor the thief switches it on"
+
+
 def check_names(bench: Bench) -> str:
     """QEMU passes the board's queries to the server in /etc/resolv.conf."""
     alone = ["--conf-file=/dev/null", "--no-resolv", "--no-hosts", "--listen-address=127.0.0.1", "--bind-interfaces"]
@@ -328,6 +360,7 @@ CHECKS = {
     "update_at_start": check_update_at_start,
     "update_in_qemu": check_update_in_qemu,
     "switch": check_switch,
+    "recovery": check_recovery,
     "names": check_names,
 }
 

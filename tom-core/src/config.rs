@@ -10,7 +10,7 @@ pub use crate::legacy::config::Config;
 pub use crate::legacy::open::Open;
 #[cfg(feature = "open")]
 pub use crate::open::traversal::TraversalSettings;
-use crate::owner::Owner;
+use crate::owner::{KeyStart, Owner};
 use crate::time::Span;
 
 /// The maximum lifetime of a message: 24 hours.
@@ -283,6 +283,8 @@ pub struct Settings {
     #[doc(hidden)]
     pub is_device: bool,
     pub(crate) owner: Option<Owner>,
+    /// Zeros if there is none: nobody has the secret of such a key. Spec DEV-29.
+    pub(crate) recovery_key: KeyStart,
 }
 
 impl Default for Settings {
@@ -329,6 +331,7 @@ impl Default for Settings {
             is_punctual: false,
             is_device: false,
             owner: None,
+            recovery_key: [0; _],
         }
     }
 }
@@ -449,9 +452,14 @@ impl Settings {
         self.is_device && self.owner.as_ref().is_some_and(|owner| owner.is(peer))
     }
 
+    pub(crate) fn is_recovery_key(&self, peer: &PublicKey) -> bool {
+        peer.as_bytes().starts_with(&self.recovery_key)
+    }
+
     /// Spec DEV-7.
     pub(crate) fn shuts_out(&self, sender: &PublicKey) -> bool {
         (self.owner.as_ref()).is_some_and(|owner| owner.is_alone && !owner.is(sender))
+            && !self.is_recovery_key(sender)
     }
 
     /// Spec HRD-1, HRD-2.

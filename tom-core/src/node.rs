@@ -14,7 +14,7 @@ use crate::entropy::Seed;
 use crate::error::{ConfigError, DropReason};
 use crate::flow::IfHeap;
 use crate::identity::{Keys, PublicKey, SoftKeys, XPublic};
-use crate::owner::Owner;
+use crate::owner::{KeyStart, Owner};
 use crate::report::MessagePath;
 #[cfg(feature = "open")]
 use crate::report::UnsettledMessage;
@@ -282,6 +282,20 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     #[doc(hidden)]
     pub fn set_owner(&mut self, owner: &PublicKey, is_alone: bool) {
         self.config.owner = Some(Owner::new(owner, is_alone));
+    }
+
+    /// A key with this start is heard besides the owner. Zeros mean none. Spec DEV-29.
+    #[doc(hidden)]
+    pub const fn set_recovery_key(&mut self, start: KeyStart) {
+        self.config.recovery_key = start;
+    }
+
+    /// Forgets the time of issue of the last command, and all sessions, whose records hold it. Spec DEV-30.
+    #[doc(hidden)]
+    pub fn forget_commands(&mut self, now: Instant) {
+        self.world().forget_commands();
+        // The records of dropped sessions are removed at the end of an input.
+        self.tick(now);
     }
 
     /// No present session carries a command any more. Spec DEV-24.

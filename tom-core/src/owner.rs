@@ -5,10 +5,13 @@ use crate::identity::PublicKey;
 /// So many bytes of a key take 2^128 tries to match, and the whole key would take twice the RAM.
 const KEPT: usize = 16;
 
+/// What a device keeps of a key.
+pub(crate) type KeyStart = [u8; KEPT];
+
 /// The node whose commands a device has to take, whatever strangers send it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Owner {
-    key: [u8; KEPT],
+    key: KeyStart,
     pub(crate) is_alone: bool,
 }
 

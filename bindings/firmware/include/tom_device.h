@@ -109,7 +109,8 @@ typedef struct tom_device_config {
     const uint8_t *memo;    /* optional, radio only; one that is damaged is ignored */
     const tom_device_flash *flash; /* optional */
     void (*on_command)(void *context, const tom_device_command *command);
-    /* It drops the messages of all but the page's recipient. Otherwise anybody can write to it: check `from`. */
+    /* It drops the messages of all but the page's recipient, and with tom_device_pages its recovery key.
+     * Otherwise anybody can write to it: check `from`. */
     bool only_owner;
 } tom_device_config;
 
@@ -162,7 +163,8 @@ int32_t tom_device_memo(void *device, uint64_t now_ms, uint8_t *memo);
 /* Writes TOM_DEVICE_ADDRESS_LEN bytes: the address for the device's label and the gateway's list. */
 int32_t tom_device_address(void *device, char *text);
 
-/* For a device that its owner can move with a new page, and that turns to its page's second gateway. */
+/* For a device that its owner can move with a new page, that turns to its page's second gateway, and that obeys its
+ * page's recovery key. */
 typedef struct tom_device_pages {
     uint64_t memory[128];
 } tom_device_pages;
@@ -171,15 +173,16 @@ typedef struct tom_device_pages {
 enum {
     TOM_DEVICE_UNCHANGED = 0,
     TOM_DEVICE_MOVED = 1,    /* send packets to the gateway of the current page from now on */
-    TOM_DEVICE_KEPT = 2,     /* a proof has come with the current page: store it, for the next start */
+    TOM_DEVICE_KEPT = 2,     /* the current page is proven, or the recovery key has set its owner: store it */
     TOM_DEVICE_REVERTED = 3, /* no proof has come with the new page: send packets to the current one's gateway again */
-    TOM_DEVICE_REFUSED = 4   /* the owner's page is damaged, or is for another link or modulation */
+    TOM_DEVICE_REFUSED = 4   /* a page is damaged, is for another link or modulation, or its sender may not send it */
 };
 
 /* `page` is the one with which the device starts, in `len` bytes or fewer. The memory must stay where it is. */
 int32_t tom_device_pages_start(tom_device_pages *pages, const uint8_t *page, size_t len);
 
-/* Call it first in `on_command`. Returns whether that was a page from the owner, and so no other command. */
+/* Call it first in `on_command`, for every message. Returns whether that was a page or came from the recovery key, and
+ * so is no command. */
 bool tom_device_pages_offer(tom_device_pages *pages, const tom_device_command *command);
 
 /* Call it in place of tom_device_run(), and follow `change` before the next call. A new page is tried with an empty

@@ -303,9 +303,13 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
         page.recipient != *self.address() && self.link.can_follow(page)
     }
 
+    pub(crate) fn set_owner(&mut self, owner: &PublicKey) {
+        self.node.set_owner(owner, self.only_owner);
+    }
+
     /// Unproven messages stay, and leave through the page's gateway.
     pub(crate) fn follow(&mut self, now: Instant, page: &Page) {
-        self.node.set_owner(&page.recipient, self.only_owner);
+        self.set_owner(&page.recipient);
         self.link
             .change_gateway(now, self.node.keys(), &page.gateway);
     }

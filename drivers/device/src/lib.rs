@@ -22,7 +22,8 @@
 //! | [`Uplink`] | a leaf with one gateway, over UDP or a serial line |
 //! | `Member` | a member of the open network, over UDP |
 //!
-//! A device that takes commands should be [owned](Start::owned_by). With [`Pages`], its owner can move it.
+//! A device that takes commands should be [owned](Start::owned_by). With [`Pages`], its owner can move it, and
+//! a [`Recovery`] key can give it another owner.
 #![cfg_attr(docsrs, feature(doc_cfg))]
 #![no_std]
 #![warn(clippy::indexing_slicing)]
@@ -38,6 +39,7 @@ mod noise;
 mod page;
 mod pages;
 mod records;
+mod recovery;
 mod replies;
 
 use core::net::SocketAddr;
@@ -58,6 +60,7 @@ pub use noise::uplink::{Uplink, UplinkSettings};
 pub use page::{Channel, Page};
 pub use pages::{Change, Pages};
 pub use records::{Records, Volatile};
+pub use recovery::Recovery;
 
 /// What a device calls while it runs.
 pub trait Application {

@@ -6,11 +6,9 @@ use tom_core::crypto::{Suite, Tom1};
 use tom_core::identity::PublicKey;
 
 use crate::Page;
-use crate::page::{CHECKSUM_LEN, MAGIC, field};
+use crate::page::{CHECKSUM_LEN, FLAGS_AT, IS_LONG, MAGIC, field};
 
-/// In the first half.
-const IS_LONG_AT: usize = 96;
-/// In the second.
+/// In the second half.
 const ADDRESS_AT: usize = 32;
 const PORT_AT: usize = 36;
 const HOST_AT: usize = 38;
@@ -93,7 +91,7 @@ impl Page {
     pub fn read(bytes: &[u8]) -> Option<Self> {
         let (first, rest) = bytes.split_first_chunk()?;
         let mut page = Self::parse(first)?;
-        if first[IS_LONG_AT] & 1 == 0 {
+        if first[FLAGS_AT] & IS_LONG == 0 {
             return Some(page);
         }
         let annex: &[u8; Self::LEN] = rest.first_chunk()?;
@@ -140,12 +138,8 @@ impl Page {
         bytes
     }
 
-    const fn is_long(&self) -> bool {
+    pub(crate) const fn is_long(&self) -> bool {
         self.host.is_some() || self.second.is_some()
-    }
-
-    pub(crate) fn mark_length(&self, first: &mut [u8; Self::LEN]) {
-        first[IS_LONG_AT] = self.is_long().into();
     }
 
     /// Whether the sender of these bytes has meant them as a page.

@@ -6,11 +6,15 @@ use tom_core::crypto::{Suite, Tom1};
 use tom_core::identity::PublicKey;
 use tom_core::radio::{Lora, Medium, MeshSettings};
 
-use crate::{Host, SecondGateway};
+use crate::{Host, Recovery, SecondGateway};
 
 pub(crate) const MAGIC: [u8; 4] = *b"ToMp";
 pub(crate) const CHECKSUM_LEN: usize = 4;
 const CHECKSUM_AT: usize = Page::LEN - CHECKSUM_LEN;
+pub(crate) const FLAGS_AT: usize = 96;
+pub(crate) const IS_LONG: u8 = 1;
+const HAS_RECOVERY: u8 = 2;
+const RECOVERY_AT: usize = 97;
 
 /// A LoRa channel, and the limits that the law sets on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,6 +76,8 @@ pub struct Page {
     pub host: Option<Host>,
     /// The gateway to which [`Pages`](crate::Pages) turns when this one fails.
     pub second: Option<SecondGateway>,
+    /// Firmware up to release 0.6 refuses a page that has this.
+    pub recovery: Option<Recovery>,
 }
 
 impl Page {
@@ -89,6 +95,7 @@ impl Page {
             channel: None,
             host: None,
             second: None,
+            recovery: None,
         }
     }
 
@@ -114,6 +121,7 @@ impl Page {
             duty: short(78)?,
             packet,
         };
+        let has_recovery = bytes[FLAGS_AT] & HAS_RECOVERY != 0;
         Some(Self {
             recipient: PublicKey::from_bytes(field(bytes, 4)?).ok()?,
             gateway: PublicKey::from_bytes(field(bytes, 36)?).ok()?,
@@ -122,6 +130,7 @@ impl Page {
             channel: (channel.frequency != 0).then_some(channel),
             host: None,
             second: None,
+            recovery: has_recovery.then_some(Recovery(field(bytes, RECOVERY_AT)?)),
         })
     }
 
@@ -159,7 +168,13 @@ impl Page {
             put(90, &lora.delay.to_le_bytes());
             put(92, &[lora.spreading, lora.coding, power, packet]);
         }
-        self.mark_length(&mut bytes);
+        if let Some(recovery) = &self.recovery {
+            put(RECOVERY_AT, &recovery.0);
+            bytes[FLAGS_AT] |= HAS_RECOVERY;
+        }
+        if self.is_long() {
+            bytes[FLAGS_AT] |= IS_LONG;
+        }
         let checksum = checksum(&bytes);
         bytes[CHECKSUM_AT..].copy_from_slice(&checksum);
         bytes
@@ -173,5 +188,6 @@ pub(crate) fn field<const LEN: usize>(bytes: &[u8; Page::LEN], at: usize) -> Opt
 
 fn checksum(bytes: &[u8; Page::LEN]) -> [u8; 4] {
     let [a, b, c, d, ..] = Tom1::sha256(&[&bytes[..CHECKSUM_AT]]);
-    [a, b, c, d]
+    // Firmware that would ignore the recovery key has to refuse the page.
+    [a ^ (bytes[FLAGS_AT] & HAS_RECOVERY), b, c, d]
 }

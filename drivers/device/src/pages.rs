@@ -1,11 +1,12 @@
-//! The owner moves a device with a new page, and a device turns to its second gateway. Spec: devices, "Moving".
+//! The owner moves a device with a new page, and a device turns to its second gateway. Spec: devices, "Moving" and
+//! "Recovery".
 
 use tom_core::api::{Incoming, MessageState, Outgoing};
 use tom_core::storage::Storage;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
 
-use crate::{Device, Link, Page, Records, Sleep};
+use crate::{Device, Link, Page, Records, Recovery, Sleep};
 
 /// A new page is tried for so many of the link's patiences, which suffices for both of its gateways.
 const TRIAL: u64 = 4;
@@ -19,20 +20,32 @@ const LONGEST_STAY: Span = Span::from_secs(3_600);
 pub enum Change {
     /// Send packets to the gateway of [`Pages::current`] from now on.
     Moved,
-    /// A proof has come with the current page. Store it, for the next start.
+    /// A proof has come with the current page, or the recovery key has set its owner. Store it, for the next start.
     Kept,
     /// No proof has come with the new page. Send packets to the gateway of the current one again.
     Reverted,
-    /// The owner has sent a page that is damaged, or that this link cannot follow. Nothing has changed.
+    /// A page is damaged, this link cannot follow it, or its sender may not send it. Nothing has changed.
     Refused,
 }
 
-/// A page from the owner that is not followed yet.
+/// A page that is not followed yet.
 #[derive(Clone, Copy, Debug)]
 struct Offer {
-    /// `None`: it is damaged.
+    /// `None`: it is to be refused.
     page: Option<Page>,
     due: Option<Instant>,
+    /// It is from the recovery key, and its owner has not taken over yet.
+    is_recovery: bool,
+}
+
+impl Offer {
+    const fn new(page: Option<Page>, is_recovery: bool) -> Self {
+        Self {
+            page,
+            due: None,
+            is_recovery,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -43,7 +56,8 @@ struct Trial {
 }
 
 /// The page that a device follows, and a new one while that is on trial. Only the firmware stores a page, and only one
-/// that has worked. So a power cut during a trial brings the earlier page back.
+/// that has worked. So a power cut during a trial brings the earlier page back. Only an owner that the recovery key
+/// names is stored at once.
 #[derive(Debug)]
 pub struct Pages {
     current: Page,
@@ -60,6 +74,8 @@ pub struct Pages {
     sent_before_proof: Option<u64>,
     /// The owner has yet to learn that the device is back, or is somewhere else.
     owes_greeting: bool,
+    /// The firmware has yet to store the owner that the recovery key has named.
+    owes_store: bool,
 }
 
 impl Pages {
@@ -76,6 +92,7 @@ impl Pages {
             proofs: 0,
             sent_before_proof: None,
             owes_greeting: false,
+            owes_store: false,
         }
     }
 
@@ -85,19 +102,56 @@ impl Pages {
         &self.current
     }
 
-    /// Give it each message that arrives. Returns whether that was a page from the owner, and so no other command.
+    /// Give it each message that arrives. Returns whether that was a page or came from the recovery key, and so is no
+    /// command.
     pub fn offer(&mut self, message: &Incoming<'_>) -> bool {
         self.offer_bytes(message.from.as_bytes(), message.payload)
     }
 
     #[doc(hidden)]
     pub fn offer_bytes(&mut self, from: &[u8; 32], payload: &[u8]) -> bool {
-        if from != self.current.recipient.as_bytes() || !Page::is_meant(payload) {
-            return false;
+        if from == self.current.recipient.as_bytes() {
+            return self.offer_from_owner(payload);
         }
-        let page = Page::read(payload);
-        self.offer = Some(Offer { page, due: None });
+        let Some(own) = self.current.recovery.filter(|it| it.names_bytes(from)) else {
+            return false;
+        };
+        // Spec DEV-30.
+        let latest = self.recovery_page().and_then(|page| page.recovery);
+        let is_later = |new: Recovery| new.date() > latest.unwrap_or(own).date();
+        match read_offered(payload).filter(|page| page.recovery.is_some_and(is_later)) {
+            Some(page) => self.offer = Some(Offer::new(Some(page), true)),
+            // A replay must not displace a page that waits.
+            None => self.offer = self.offer.or(Some(Offer::new(None, false))),
+        }
         true
+    }
+
+    fn offer_from_owner(&mut self, payload: &[u8]) -> bool {
+        let is_page = Page::is_meant(payload);
+        // One packet may bring the recovery key's page, and the thief's next message.
+        if let Some(page) = self.recovery_page() {
+            return is_page || page.recipient != self.current.recipient;
+        }
+        if is_page {
+            let page = read_offered(payload).and_then(|page| self.with_own_recovery(page));
+            self.offer = Some(Offer::new(page, false));
+        }
+        is_page
+    }
+
+    /// The owner may name a recovery key, but changes neither that nor its date. Spec DEV-29.
+    fn with_own_recovery(&self, page: Page) -> Option<Page> {
+        let Some(own) = self.current.recovery.filter(|it| it.key().is_some()) else {
+            return Some(page);
+        };
+        let recovery = Some(own);
+        (page.recovery?.key() == own.key()).then_some(Page { recovery, ..page })
+    }
+
+    fn recovery_page(&self) -> Option<&Page> {
+        let offer = self.offer.as_ref().filter(|offer| offer.is_recovery)?;
+        offer.page.as_ref()
     }
 
     /// Call it after each [`Device::run`], with what that has returned. Follow the change, if there is one, and then
@@ -109,10 +163,16 @@ impl Pages {
         mut sleep: Sleep,
     ) -> (Sleep, Option<Change>) {
         let change = match self.trial {
+            _ if self.recovery_page().is_some() => self.recover(device, now),
+            _ if core::mem::take(&mut self.owes_store) => Some(Change::Kept),
             Some(_) => self.judge_trial(device, now),
             None => self.take_offer(device, now),
         };
         let change = change.or_else(|| self.watch_gateway(device, now));
+        let recovery_key = self.current.recovery.and_then(|it| it.key());
+        device
+            .node
+            .set_recovery_key(recovery_key.unwrap_or_default());
         let has_new_probe =
             change.is_none() && (self.send_probe(device, now).is_some() || self.greet(device, now));
         let move_due = match self.trial {
@@ -127,6 +187,36 @@ impl Pages {
             sleep.at_most_until(move_due).at_most_until(failover_due),
             change,
         )
+    }
+
+    /// Takes over who commands the device. The page stays on offer, so that its way is tried. Spec DEV-30.
+    fn recover<T: Storage, L: Link, R: Records>(
+        &mut self,
+        device: &mut Device<'_, T, L, R>,
+        now: Instant,
+    ) -> Option<Change> {
+        let page = self.offer.take()?.page?;
+        if !device.can_follow(&page) {
+            return Some(Change::Refused);
+        }
+        let earlier = self.trial.take().map(|trial| trial.earlier.recipient);
+        for former in [earlier, Some(self.current.recipient)].iter().flatten() {
+            if *former != page.recipient {
+                device.node.give_up_messages_to(former);
+            }
+        }
+        if page.recipient != self.current.recipient {
+            device.set_owner(&page.recipient);
+            device.node.bar_sessions(now);
+            device.node.forget_commands(now);
+        }
+        self.current.recipient = page.recipient;
+        self.current.interval = page.interval;
+        self.current.recovery = page.recovery;
+        self.offer = Some(Offer::new(Some(page), false));
+        self.failovers = 0;
+        self.owes_store = true;
+        Some(Change::Moved)
     }
 
     /// Spec DEV-13.
@@ -274,6 +364,11 @@ impl Pages {
         self.owes_greeting = true;
         device.follow(now, page);
     }
+}
+
+/// As the owner, the recovery key would be subject to the thief's counters and times. Spec DEV-13.
+fn read_offered(payload: &[u8]) -> Option<Page> {
+    Page::read(payload).filter(|page| !page.recovery.is_some_and(|it| it.names(&page.recipient)))
 }
 
 fn is_proven<T: Storage, L: Link, R: Records>(

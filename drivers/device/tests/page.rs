@@ -1,7 +1,8 @@
 //! Spec: devices, "The page".
 
+use tom_core::crypto::{Suite, Tom1};
 use tom_core::radio::MeshSettings;
-use tom_device::{Channel, Host, Page, SecondGateway};
+use tom_device::{Channel, Host, Page, Recovery, SecondGateway};
 
 use crate::common::address;
 
@@ -51,6 +52,23 @@ fn the_first_half_of_a_long_page_is_a_page_for_earlier_firmware() {
     (short.host, short.second) = (None, None);
     assert_eq!(Page::parse(bytes.first_chunk().unwrap()), Some(short));
     assert_eq!(short.write(&mut [0; _]), short.to_bytes());
+}
+
+#[test]
+fn a_recovery_key_lies_in_the_first_half_and_spoils_the_checksum_of_earlier_firmware() {
+    let mut page = Page::new(address(1), address(2));
+    page.recovery = Some(Recovery::new(Some(&address(3)), 0x0102_0304_0506));
+    let bytes = page.to_bytes();
+    assert_eq!(bytes[96], 2);
+    assert_eq!(bytes[97..113], address(3).as_bytes()[..16]);
+    assert_eq!(bytes[113..124], [6, 5, 4, 3, 2, 1, 0, 0, 0, 0, 0]);
+    let [a, b, c, d, ..] = Tom1::sha256(&[&bytes[..124]]);
+    assert_eq!(bytes[124..], [a ^ 2, b, c, d]);
+    assert_eq!(Page::parse(&bytes), Some(page));
+
+    let mut long = long_page();
+    long.recovery = page.recovery;
+    assert_eq!(Page::read(long.write(&mut [0; _])), Some(long));
 }
 
 #[test]

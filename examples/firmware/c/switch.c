@@ -86,6 +86,8 @@ static void switch_to(bool is_on, const tom_device_command *command) {
 static void on_command(void *context, const tom_device_command *command) {
     if (tom_device_pages_offer(&pages, command)) {
         is_moving = true;
+        /* The recovery key has written. A thief's `reboot` would keep the device at the thief's gateway. */
+        if (memcmp(command->from, page.recipient, sizeof page.recipient) != 0) reboot_at = UINT64_MAX;
         return;
     }
     /* After a reset in this handler, the command comes again, and `toggle` would undo itself.

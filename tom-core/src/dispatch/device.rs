@@ -77,6 +77,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Some(*latest)
     }
 
+    /// A thief may have dated its commands far ahead. Spec DEV-30.
+    pub(crate) fn forget_commands(&mut self) {
+        self.session.state.last_command.issued = Issued::UNKNOWN;
+        while let Some(idx) = self.session.sessions.oldest() {
+            self.session.drop_session(idx);
+        }
+        #[cfg(feature = "records")]
+        while let Some(sid) = self.cx.own.undated.pop() {
+            let _has_room = self.session.state.dropped.push(sid);
+        }
+    }
+
     /// Drops a command without a proof, and tells its sender to go on with the next.
     pub(crate) fn decline(&mut self, id: DeliveryId) -> Option<()> {
         let idx = self.delivery.inbox.find(&id.to_bytes())?;

@@ -127,7 +127,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             !is_for_application(plaintext)
         } else {
             // A newcomer still needs a key, and the exchange survives a replay. Spec HYB-28.
-            has_room || self.is_exchange(plaintext)
+            // So does a page of the recovery key, by its date. Spec DEV-29.
+            has_room || self.is_exchange(plaintext) || decrypted.is_from_recovery_key
         };
         if !is_admitted {
             // Do not remember it, because a later copy may find room. The RESP lets the sender

@@ -30,6 +30,8 @@ pub(crate) struct Decrypted {
     pub(crate) secret: Secret,
     /// The session created for it, whose RESP is due.
     pub(crate) answer: Option<Sid>,
+    /// No table that others have filled may keep it out. Spec DEV-29.
+    pub(crate) is_from_recovery_key: bool,
     pub(crate) is_hybrid: IfHeap<bool>,
     /// Whether the earlier envelopes of its message were hybrid too.
     pub(crate) was_always_hybrid: IfHeap<bool>,
@@ -128,9 +130,10 @@ impl Sessions<'_> {
         if config.shuts_out(&sender) || admission.is_some_and(|it| it.is_blocked(&sender)) {
             return Err(DropReason::UnknownContent);
         }
+        let is_from_recovery_key = config.is_recovery_key(&sender);
         let contact = self
             .contacts
-            .obtain(&sender, Some(sender_x), false, evicted)
+            .obtain(&sender, Some(sender_x), is_from_recovery_key, evicted)
             .map_err(|_| DropReason::ContactsFull)?;
         if let Some(entry) = self.contacts.get_mut(contact).filter(|_| kid == 0) {
             entry.ss.get_or_insert(ss);
@@ -152,6 +155,7 @@ impl Sessions<'_> {
             content,
             secret: Secret(secret),
             answer,
+            is_from_recovery_key,
             is_hybrid,
         })
     }

@@ -130,6 +130,8 @@ pub(super) struct Run {
     pub(super) from: PublicKey,
     pub(super) id: Reference,
     pub(super) payload: Vec<u8>,
+    /// `Pages` has left it to the firmware.
+    pub(super) is_command: bool,
     pub(super) is_repeat: bool,
     pub(super) has_returned: bool,
     /// The number of the device's start.
@@ -180,6 +182,7 @@ impl App {
             from: message.from,
             id,
             payload: message.payload.to_vec(),
+            is_command: !is_page,
             is_repeat,
             has_returned: !self.supply.has_failed.get(),
             life: self.witness.lives,

@@ -8,6 +8,7 @@ mod firmware;
 mod hostile;
 mod judge;
 mod story;
+mod theft;
 mod treachery;
 mod update;
 mod world;

@@ -70,6 +70,9 @@ impl Story {
             story.calm_down();
         }
         story.judge();
+        if seed.is_multiple_of(3) {
+            story.theft();
+        }
     }
 
     pub(super) fn below(&mut self, bound: u64) -> u64 {
@@ -271,7 +274,7 @@ impl Story {
             .unwrap()
     }
 
-    fn other_gateway(&self) -> usize {
+    pub(super) fn other_gateway(&self) -> usize {
         GATEWAYS.iter().sum::<usize>() - self.gateway_in_use()
     }
 

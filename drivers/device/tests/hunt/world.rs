@@ -19,6 +19,8 @@ use crate::common::address;
 pub(super) const GATEWAYS: [usize; 2] = [1, 2];
 pub(super) const OWNER: usize = 3;
 pub(super) const STRANGERS: std::ops::Range<usize> = 4..14;
+/// Four more are switched on only for a theft.
+const COMPUTERS: usize = STRANGERS.end + 4;
 const DELAY_MS: u64 = 20;
 /// The device is switched on when the computers have found each other.
 const INSTALLED_AT: u64 = 30_000;
@@ -81,7 +83,7 @@ impl World {
         let mut rng = Drbg::new(&Seed::new([7; 32]), &format!("world {seed}"));
         let has_radio = |number| model.has_radio && GATEWAYS.contains(&number);
         let computer = |number| Computer::new(number, has_radio(number).then_some(radio));
-        let mut computers: Vec<_> = (0..STRANGERS.end).map(computer).collect();
+        let mut computers: Vec<_> = (0..COMPUTERS).map(computer).collect();
         for computer in &mut computers[..=OWNER] {
             computer.start(Instant::ZERO, &mut rng);
         }
@@ -111,6 +113,7 @@ impl World {
     pub(super) fn page(&self, first: usize, second: Option<usize>) -> Page {
         let mut page = page_for(first, self.radio);
         page.interval = self.firmware.page().interval;
+        page.recovery = self.firmware.page().recovery;
         page.second = second.map(|number| {
             let mut second = SecondGateway::new(address(number));
             second.address = page_for(number, self.radio).address;
@@ -200,7 +203,7 @@ impl World {
                 to,
                 mut bytes,
             } => {
-                if let Some(number) = (0..STRANGERS.end).find(|number| socket(*number) == to)
+                if let Some(number) = (0..COMPUTERS).find(|number| socket(*number) == to)
                     && let Some(running) = &mut self.computers[number].running
                 {
                     let engine = &mut running.engine;

@@ -33,6 +33,37 @@ fn a_page_for_another_owner_comes_with_a_warning() {
 }
 
 #[test]
+fn a_recovery_key_is_neither_owner_nor_gateway_and_comes_with_a_warning() {
+    let [dir, offline] = ["provision-recovered", "provision-recovery"].map(Dir::new);
+    let [own, key] = [&dir, &offline].map(|dir| ok(dir, &["id"]));
+    let file = dir.path().join("page.bin");
+    let provision = |recovery: &str| {
+        let command = ["provision", file.to_str().unwrap(), "--gateway", &own];
+        dir.run(
+            &[
+                &command[..],
+                &["--udp", "127.0.0.1:9", "--recovery", recovery],
+            ]
+            .concat(),
+        )
+    };
+    let names_key = || {
+        let page = Page::read(&std::fs::read(&file).unwrap()).unwrap();
+        page.recovery.unwrap().names(&key.parse().unwrap())
+    };
+
+    assert_eq!(provision(&own).0, 2);
+    let (code, _, err) = provision(&key);
+    assert!(
+        code == 0 && err.contains("earlier firmware refuses"),
+        "{err}"
+    );
+    assert!(names_key());
+    assert_eq!(provision("none").0, 0);
+    assert!(!names_key());
+}
+
+#[test]
 fn a_page_holds_its_options_and_replaces_only_another_page() {
     let dir = Dir::new("provision");
     let gateway = ok(&dir, &["id"]);

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use clap::{ArgGroup, Args, value_parser};
 use serde_json::json;
-use tom_device::{Channel, Host, Page, SecondGateway};
+use tom_device::{Channel, Host, Page, Recovery, SecondGateway};
 
 use crate::shared::options::headings;
 use crate::shared::output::say;
@@ -25,6 +25,9 @@ pub(crate) struct ProvisionArgs {
     /// The owner, who gets the readings, and alone may send commands and new pages [default: the gateway]
     #[arg(long, value_name = "WHO")]
     to: Option<String>,
+    /// A key that can give the device another owner; keep it offline. Repeat it on every page. `none` removes it, on a page that it sends itself
+    #[arg(long, value_name = "WHO")]
+    recovery: Option<String>,
     /// The time between two readings
     #[arg(long, value_name = "SECONDS", default_value_t = 3_600, value_parser = value_parser!(u32).range(1..=86_400))]
     every: u32,
@@ -94,6 +97,24 @@ fn second_gateway(common: &Common, args: &ProvisionArgs) -> anyhow::Result<Optio
     Ok(Some(second))
 }
 
+fn recovery(common: &Common, who: &str, page: &Page) -> anyhow::Result<Recovery> {
+    let unix_ms = tom_host::clock::unix_ms();
+    if who == "none" {
+        return Ok(Recovery::new(None, unix_ms));
+    }
+    let key = who::entitled(common, who, "the recovery key")?.address;
+    let second = page.second.map(|second| second.key);
+    if key == page.recipient || key == page.gateway || Some(key) == second {
+        let text = "the recovery key has to stay offline, so it can be neither the owner nor a gateway; \
+                    make one with `tom --data FOLDER id`";
+        return Err(WrongInput(text.into()).into());
+    }
+    let text = "only firmware of release 0.7 or later that takes new pages obeys a recovery key; \
+                earlier firmware refuses this page, and does not start with it";
+    say::note(json!({ "recovery": key.to_string() }), text);
+    Ok(Recovery::new(Some(&key), unix_ms))
+}
+
 pub(crate) fn run(common: &Common, args: &ProvisionArgs) -> anyhow::Result<u8> {
     let gateway = who::entitled(common, &args.gateway, "the gateway")?.address;
     let recipient = match &args.to {
@@ -105,6 +126,9 @@ pub(crate) fn run(common: &Common, args: &ProvisionArgs) -> anyhow::Result<u8> {
     page.address = args.udp.map(|place| place.address);
     page.host = args.udp.and_then(|place| place.host);
     page.second = second_gateway(common, args)?;
+    if let Some(who) = &args.recovery {
+        page.recovery = Some(recovery(common, who, &page)?);
+    }
     if args.radio {
         args.channel.check()?;
         if let Some(text) = args.channel.assumption() {
