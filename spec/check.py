@@ -21,7 +21,7 @@ PREFIX = {"conventions": "CON", "identity": "IDN", "link": "LNK", "link-noise": 
           "conformance": "CNF", "overlay": "OVL", "ring": "RNG", "bridge": "BRG",
           "accounts": "ACC", "presence": "PRS", "audits": "AUD", "merit": "MRT", "pacing": "PAC", "gossip": "GSP",
           "link-quic": "QLK", "carriers": "CAR", "custody": "CUS", "guests": "GST", "gateways": "GWY", "prekeys": "PRE", "hybrid": "HYB", "letters": "LET", "traversal": "NAT", "invites": "INV", "rendezvous": "RDV", "radio": "RAD", "sleep": "SLP", "devices": "DEV",
-          "encounters": "ENC", "ports": "PRT", "streams": "STR", "services": "SRV", "files": "FIL",
+          "encounters": "ENC", "ports": "PRT", "streams": "STR", "services": "SRV", "retirement": "RET", "files": "FIL",
           "groups": "GRP", "topics": "TOP", "web": "WEB"}
 # The sections of driver.md that have a table of stable numbers, each with its enum in the core.
 NUMBERED = {"Inputs": "Input", "Commands": "Command", "Outputs": "Output", "Events": "Event", "Wake reasons": "WakeReason", "Records": "RecordKind"}
@@ -178,7 +178,7 @@ def driver():
 
 def traceability(found):
     want = [*expand("L", 7), *expand("FR", 45), *expand("NFR", 14), *expand("PF", 21), *expand("PP", 5), *expand("PS", 5), *expand("PR", 5), *expand("PU", 6)]
-    want += ["B-" + b for b in "group topic port stream path pop anchor golden probation spam vitals imposed light demo tui web phone ext embed sensor member scale nat driver flow order model source hybrid hide why sim return meet carrier device client kinds".split()]
+    want += ["B-" + b for b in "group topic port stream path pop anchor golden probation spam vitals imposed light demo tui web phone ext embed sensor member scale nat driver flow order model source hybrid hide why sim return meet carrier device client kinds retire".split()]
     want += ["P-words", "P-quality", "P-metrics"]
     have = []
     for line in (SPEC / "traceability.md").read_text().splitlines():
