@@ -24,6 +24,7 @@ pub mod node_sequence;
 pub mod noise_link;
 pub mod port_content;
 pub mod radio_mesh;
+pub mod retirement;
 pub mod roster;
 pub mod round_trip;
 pub mod scenario;
@@ -162,6 +163,12 @@ pub const TARGETS: &[Target] = &[
         run: file_notice::run,
         goal: "notices read",
         seeds: file_notice::seeds,
+    },
+    Target {
+        name: "retirement",
+        run: retirement::run,
+        goal: "statements read",
+        seeds: retirement::seeds,
     },
     Target {
         name: "group_frame",

@@ -32,6 +32,7 @@ targets!(
     directory_frame,
     manifest,
     file_notice,
+    retirement,
     group_frame,
     roster,
     topic_frame,

@@ -168,12 +168,14 @@ pub enum Misuse {
     OutOfOrder,
     /// The node does not store records of this kind, because it is not durable.
     NotDurable,
+    /// The recipient has retired its key. Only an engine knows that.
+    Retired,
 }
 
 variant_codes! {
     Misuse:
     TooLong = 1, Lifetime = 2, ToSelf = 3, UnknownId = 4, UnknownLink = 5, Candidates = 6,
-    BadRecord = 7, NotOpen = 8, OutOfOrder = 9, NotDurable = 10,
+    BadRecord = 7, NotOpen = 8, OutOfOrder = 9, NotDurable = 10, Retired = 11,
 }
 
 /// A bounded table that had no room.

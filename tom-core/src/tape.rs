@@ -133,6 +133,9 @@ pub enum OwnedInput {
     /// [`Command::Unprepare`].
     #[doc(hidden)]
     Unprepare(PublicKey),
+    /// [`Command::Distrust`].
+    #[doc(hidden)]
+    Distrust(PublicKey),
     /// [`Command::Pause`].
     #[doc(hidden)]
     Pause(PublicKey, u32),
@@ -164,6 +167,7 @@ impl OwnedInput {
             Input::Command(Command::Prepare(peer)) => Self::Prepare(*peer),
             Input::Command(Command::Dialling(peer)) => Self::Dialling(*peer),
             Input::Command(Command::Unprepare(peer)) => Self::Unprepare(*peer),
+            Input::Command(Command::Distrust(peer)) => Self::Distrust(*peer),
             Input::Command(Command::Pause(peer, seconds)) => Self::Pause(*peer, *seconds),
             Input::Command(Command::Deposit) => Self::Deposit,
             Input::Command(Command::Resume(served, met)) => Self::Resume(*served, met.to_vec()),
@@ -301,6 +305,7 @@ impl OwnedInput {
             Self::Prepare(peer) => Input::Command(Command::Prepare(peer)),
             Self::Dialling(peer) => Input::Command(Command::Dialling(peer)),
             Self::Unprepare(peer) => Input::Command(Command::Unprepare(peer)),
+            Self::Distrust(peer) => Input::Command(Command::Distrust(peer)),
             Self::Pause(peer, seconds) => Input::Command(Command::Pause(peer, seconds)),
             Self::Deposit => Input::Command(Command::Deposit),
             Self::Resume(served, ref met) => Input::Command(Command::Resume(served, met)),

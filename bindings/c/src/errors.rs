@@ -42,6 +42,8 @@ pub const TOM_ERR_PANIC: c_int = -16;
 pub const TOM_ERR_CARRIER: c_int = -17;
 /// No attached carrier has this id.
 pub const TOM_ERR_UNKNOWN_CARRIER: c_int = -18;
+/// The recipient's key is retired for good, since it was lost or stolen.
+pub const TOM_ERR_RETIRED: c_int = -19;
 
 pub(crate) type Result<T = c_int> = std::result::Result<T, c_int>;
 
@@ -56,6 +58,7 @@ pub(crate) const fn code(error: Error) -> c_int {
         Error::BadRecord => TOM_ERR_BAD_RECORD,
         Error::Order => TOM_ERR_ORDER,
         Error::Range => TOM_ERR_RANGE,
+        Error::Retired => TOM_ERR_RETIRED,
     }
 }
 
@@ -84,6 +87,7 @@ pub(crate) const fn describe(code: c_int) -> &'static CStr {
         TOM_ERR_PANIC => c"a bug in libtom has stopped this node; free it",
         TOM_ERR_CARRIER => c"the carrier is impossible, or this node cannot take it; tom_carrier_problem says why",
         TOM_ERR_UNKNOWN_CARRIER => c"no attached carrier has this id",
+        TOM_ERR_RETIRED => c"that key is retired for good; ask its person for a new invite",
         _ => c"unknown error",
     }
 }

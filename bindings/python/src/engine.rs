@@ -329,6 +329,7 @@ fn raised(error: Error) -> PyErr {
         Error::Busy => ("busy", Code::Busy),
         Error::Full => ("full", Code::OutboxFull),
         Error::NoClock => ("no_clock", Code::NoClock),
+        Error::Retired => ("other", Code::Retired),
         Error::Order => ("order", Code::Invalid),
         Error::TooLong | Error::OwnAddress | Error::UnknownId | Error::BadRecord | Error::Range => {
             return invalid(error);

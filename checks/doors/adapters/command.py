@@ -27,13 +27,16 @@ COMMANDS = {
     "leave_group": "group leave {group}",
     "outbox": "outbox",
     "post": "group post {group} text --wait 0",
+    "retire": "retire {statement} --yes",
     "revoke": "revoke {grant}",
     "send_file": "send {to} --no-wait --file {path}",
     "set_admin": "group admin {group} {address}",
     "set_name": "name {name} {address}",
     "shutdown": "stop",
+    "sign_retirement": "retire --print",
     "status": "status",
     "submit": "send {to} --no-wait -",
+    "unblock": "unblock {address}",
 }
 OPTIONS = {
     "owner": "--owner",

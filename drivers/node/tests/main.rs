@@ -52,6 +52,8 @@ mod readers;
 mod recall;
 mod restart;
 #[cfg(unix)]
+mod retirement;
+#[cfg(unix)]
 mod rights;
 mod ring;
 mod roles;

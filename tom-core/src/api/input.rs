@@ -204,6 +204,9 @@ pub enum Command<'a> {
     /// Describes a spare link: just before its `Up`, and whenever its figures change. Spec CAR-20.
     #[doc(hidden)]
     Spare(super::SpareLink),
+    /// Count no late proof of a message to this peer, whose key is retired. Spec RET-5.
+    #[doc(hidden)]
+    Distrust(PublicKey),
 }
 
 impl Command<'_> {
@@ -223,6 +226,7 @@ variant_codes! {
     Send = 1, Read = 2, Candidates = 3, LookUp = 4, Gossip = 5, Recall = 6, SetAnchor = 7,
     ReadAnchor = 8, ReportGap = 9, Near = 10, Unpin = 11, Pin = 12, Prepare = 13, Deposit = 14,
     Resume = 15, ExpectPauses = 16, Unprepare = 17, Pause = 18, Dialling = 19, Spare = 20,
+    Distrust = 21,
 }
 
 /// One message to send.

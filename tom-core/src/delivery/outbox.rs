@@ -324,6 +324,17 @@ impl Messages<'_> {
         }
     }
 
+    /// Removes the entries by which a message to this peer could still be proven. Spec RET-5.
+    #[cfg(feature = "heap")]
+    pub(crate) fn forget_unproven_to(&mut self, peer: crate::identity::Handle) {
+        let is_open = |proof: &Proof| {
+            proof.contact.handle == peer && matches!(proof.end, None | Some(MessageState::Expired))
+        };
+        while let Some(idx) = self.proofs.position(is_open) {
+            self.discard_proof(idx);
+        }
+    }
+
     pub(super) fn discard_proof(&mut self, idx: Idx) {
         if let Some(proof) = self.proofs.get(idx).filter(|proof| proof.end.is_some()) {
             self.remove_alias(proof.id, proof.reference);

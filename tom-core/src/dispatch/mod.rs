@@ -155,6 +155,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 crate::open::spare::describe(&mut self.cx, spare)
             }
             Command::Spare(_) => NOT_OPEN,
+            #[cfg(feature = "heap")]
+            Command::Distrust(peer) => {
+                self.delivery.forget_unproven_to(peer.handle());
+                Ok(None)
+            }
+            #[cfg(not(feature = "heap"))]
+            Command::Distrust(_) => NOT_OPEN,
             Command::Unpin(peer) => self.set_pin(&peer, false),
             Command::Pin(peer) => self.set_pin(&peer, true),
             Command::LookUp(_)

@@ -193,6 +193,7 @@ impl History {
                 | Command::Pin(_)
                 | Command::Prepare(_)
                 | Command::Unprepare(_)
+                | Command::Distrust(_)
                 | Command::Pause(..)
                 | Command::Deposit
                 | Command::Resume(..)
@@ -325,6 +326,7 @@ fn offer(input: &Input<'_>) -> Offer {
             | Command::Pin(_)
             | Command::Prepare(_)
             | Command::Unprepare(_)
+            | Command::Distrust(_)
             | Command::Pause(..)
             | Command::Deposit
             | Command::Resume(..)

@@ -30,6 +30,7 @@ impl Display for Misuse {
             Self::NotOpen => "this node takes no part in an open network",
             Self::OutOfOrder => "records are restored first, sorted by key",
             Self::NotDurable => "this node is not durable, and has no such records",
+            Self::Retired => "that key is retired",
         })
     }
 }

@@ -132,7 +132,11 @@ fn a_message_in_a_session_takes_two_ways_only_after_a_pause() {
         let id = village.send(from, to, &text);
         village.run(Span::from_millis(20));
         assert_eq!(copies.get(), 1 + u32::from(is_hedged));
-        assert!(village.run_until_delivered(from, id, Span::from_secs(2)).is_some());
+        assert!(
+            village
+                .run_until_delivered(from, id, Span::from_secs(2))
+                .is_some()
+        );
         assert_eq!(village.times(to, &text), 1);
     }
 }

@@ -90,6 +90,8 @@ codes! {
     Unproven = "unproven", FINAL;
     /// A message's life has ended without a proof. It may still have arrived.
     Expired = "expired", RETRY;
+    /// That key is retired, since it was lost or stolen. Get a new invite from its person, and verify it.
+    Retired = "retired", FINAL;
     /// The anchor has no version left.
     LastAnchor = "last_anchor", FINAL;
 

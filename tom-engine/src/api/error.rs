@@ -208,6 +208,7 @@ const fn refusal_code(refusal: Refusal) -> Code {
         Refusal::Misuse(Misuse::TooLong { .. }) => Code::TooLarge,
         Refusal::Misuse(Misuse::UnknownId) => Code::NotFound,
         Refusal::Misuse(Misuse::NotOpen) => Code::Unsupported,
+        Refusal::Misuse(Misuse::Retired) => Code::Retired,
         Refusal::Misuse(_) => Code::Invalid,
         Refusal::Full(Full {
             table: TableName::Outbox | TableName::Blocks,
@@ -250,6 +251,10 @@ fn refusal_text(refusal: Refusal) -> String {
         }
         Refusal::Misuse(Misuse::NotOpen) => {
             "this node keeps to its peers; start it in the open network".into()
+        }
+        Refusal::Misuse(Misuse::Retired) => {
+            "that key is retired for good, and a thief may have it; ask its person for a new invite, and verify that"
+                .into()
         }
         Refusal::Misuse(Misuse::UnknownId) => {
             "that message is not known here any more; nothing was done".into()

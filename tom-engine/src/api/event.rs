@@ -222,6 +222,13 @@ pub enum Event {
         /// The topic's owner, who has issued the grant.
         issuer: Address,
     },
+    /// A key is retired, which may be this node's own. The event comes once, and `retirements` lists the key from then on.
+    #[non_exhaustive]
+    #[cfg_attr(tom_router, serde(skip))]
+    Retired {
+        /// The retired address.
+        address: Address,
+    },
     /// The driver cannot write its store, or has left a record unanswered for 30 s. Messages wait until it works.
     StoreFails,
     /// The driver can write its store again.
@@ -305,6 +312,7 @@ impl Event {
             | Self::Proven { .. }
             | Self::Slowed { .. }
             | Self::PublisherShut { .. }
+            | Self::Retired { .. }
             | Self::StoreFails
             | Self::StoreWorks
             | Self::Missed { .. } => return None,

@@ -57,6 +57,9 @@ replies! {
         members: u32,
         /// The members that will distribute this node's next post: the hub, its shadow and the candidate. A small group has none.
         keepers: Vec<Address>,
+        /// A retired key that can still change the members. Meanwhile this node neither posts nor takes posts. If it is the owner's or the founder's, start a new group.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        retired_admin: Option<Address>,
     }
     /// Somebody in a group.
     Member {

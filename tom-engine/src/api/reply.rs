@@ -123,6 +123,10 @@ any_reply! {
     [skip] Person(Person),
     /// The reply to `people`.
     [skip] People(Vec<Person>),
+    /// The reply to `sign_retirement` and `retire`.
+    [skip] Retirement(Retirement),
+    /// The reply to `retirements`.
+    [skip] Retirements(Vec<Retirement>),
 }
 
 impl Reply {
@@ -278,6 +282,20 @@ replies! {
         mark: String,
         /// The mark continued to twelve characters, for two people whose marks are the same.
         long_mark: String,
+    }
+    /// A key that is no longer to be trusted, by its own word. It names no successor.
+    Retirement {
+        /// The retired address.
+        address: Address,
+        /// The statement, as a text to print or to paste.
+        statement: String,
+        /// Those who are to be told, and have not proven it yet.
+        untold: Vec<Address>,
+        /// Those of `untold` whose node answers but does not take the statement. It runs release 0.3 to 0.6, or does not know the key. Tell them in another way.
+        declining: Vec<Address>,
+        /// What this node gives up, in the reply to `retire`: one that stores no decisions forgets the retirement when it stops.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        given_up: Option<String>,
     }
     /// The number that two people compare. It is the same at both ends.
     SafetyNumber {

@@ -132,7 +132,7 @@ requests! {
         /// The address to block.
         address: Address,
     }
-    /// Lifts a block. Messages from that address that have not expired may then arrive.
+    /// Lifts a block. Messages from that address that have not expired may then arrive. A retired key stays shut out.
     "unblock" Unblock -> reply::Done {
         /// The address to unblock.
         address: Address,
@@ -176,6 +176,17 @@ requests! {
         /// The other person's address.
         address: Address,
     }
+    /// Signs the statement that retires this node's key, and lists whom to tell. Nothing is sent or stored. Whoever has the statement can retire the key, for good.
+    [skip] "sign_retirement" SignRetirement -> reply::Retirement {}
+    /// Retires a key at this node, for good, and tells others until each has proven it. Nothing goes to that key any more, and nothing is taken from it.
+    [skip] "retire" Retire -> reply::Retirement {
+        /// A text with the statement, which begins with `tom-retired:`.
+        statement: String,
+        [/** Whom to tell, besides those who are being told. Default: nobody, or for this node's own key everybody that `sign_retirement` lists. */ tell: Vec<Address>],
+        [/** Whether to give up on those who have not proven it so far. */ stop_telling: bool],
+    }
+    /// Lists the retired keys that this node has heard of.
+    [skip] "retirements" Retirements -> Vec<reply::Retirement> {}
     /// Offers a service, which takes streams and calls. It admits only this node, allowed addresses and holders of grants.
     [skip] "serve" Serve -> reply::Done {
         /// The service's name: `NAME`, or `NAME@ADDRESS` to honour that address's grants too.

@@ -5,6 +5,7 @@ mod pins;
 
 use alloc::vec::Vec;
 
+use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::PublicKey;
 
 use crate::Config;
@@ -14,12 +15,15 @@ use crate::people::{AddressBook, StoredBook};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::store_key::{BadRecord, Kind};
 use crate::wire::Reader;
+use crate::wire::retirement::Statement;
 use earlier::Earlier;
 
 /// Beyond this many, the one that the user has turned to least recently is forgotten.
 const MAX_CONTACTS: usize = 4_096;
 /// There is room for the pins of all contacts, and of all names and marks in the address book.
 const MAX_PINS: usize = MAX_CONTACTS + 2 * AddressBook::CAPACITY;
+/// The most retired keys. Half of that has room for all contacts and names.
+pub(crate) const MAX_RETIRED: usize = 2 * (MAX_CONTACTS + AddressBook::CAPACITY);
 /// This follows the key in the record of a contact that is pinned. Spec HYB-22.
 const PINNED: u8 = 1;
 /// Release 0.6 stored the pin of anybody else as a contact with this flag, which earlier releases do not read.
@@ -37,6 +41,9 @@ pub(crate) struct ContactList {
     /// Those whom a driver has listed besides.
     named: SortedSet<PublicKey>,
     pub(crate) people: StoredBook,
+    /// The statements that this node has heard, also one about its own key. Spec RET-4.
+    pub(crate) retired: SortedMap<PublicKey, Statement>,
+    own: PublicKey,
     is_exclusive: bool,
     /// Those whom the settings join, until all records are restored.
     joined: Vec<PublicKey>,
@@ -47,7 +54,7 @@ pub(crate) struct ContactList {
 }
 
 impl ContactList {
-    pub(crate) fn new(config: &Config) -> Self {
+    pub(crate) fn new(own: PublicKey, config: &Config) -> Self {
         let mut earlier = Earlier::default();
         if let Some(memory) = &config.join.contacts {
             earlier.note_friends(memory);
@@ -60,6 +67,8 @@ impl ContactList {
             is_stored: config.stores_contacts,
             named: SortedSet::new(),
             people: StoredBook::default(),
+            retired: SortedMap::new(),
+            own,
             is_exclusive: false,
             joined: config.join.friends.iter().copied().collect(),
             to_prepare: config.join.friends.iter().copied().collect(),
@@ -72,13 +81,37 @@ impl ContactList {
     }
 
     /// All whose pins belong in a backup: the contacts, and whoever is verified. Some may come twice.
-    fn known(&self) -> impl Iterator<Item = &PublicKey> {
+    pub(crate) fn known(&self) -> impl Iterator<Item = &PublicKey> {
         let in_book = self.people.addresses();
         self.made.keys().chain(self.named.iter()).chain(in_book)
     }
 
-    fn knows(&self, peer: &PublicKey) -> bool {
+    pub(crate) fn knows(&self, peer: &PublicKey) -> bool {
         self.has(peer) || self.people.is_verified(peer)
+    }
+
+    /// A node whose own key is retired goes on using it, as it must to hand over its devices.
+    #[inline]
+    pub(crate) fn is_retired(&self, peer: &PublicKey) -> bool {
+        !self.retired.is_empty() && self.retired.contains_key(peer) && *peer != self.own
+    }
+
+    #[inline]
+    pub(crate) fn check_not_retired(&self, peer: &PublicKey) -> Result<(), Refusal> {
+        if self.is_retired(peer) {
+            return Err(Refusal::Misuse(Misuse::Retired));
+        }
+        Ok(())
+    }
+
+    pub(crate) fn note_retired(&mut self, statement: Statement, outputs: &mut Outputs) {
+        self.retired.insert(statement.key(), statement);
+        self.unverify_retired(outputs);
+    }
+
+    pub(crate) fn unverify_retired(&mut self, outputs: &mut Outputs) {
+        let retired = &self.retired;
+        (self.people).unverify(outputs, &|address| retired.contains_key(address));
     }
 
     /// Leaves out the node itself, which [`Self::note_stranger`] may have added.
@@ -246,7 +279,7 @@ mod tests {
     #[test]
     fn a_full_list_forgets_the_contact_that_was_written_to_least_recently() {
         let key = |number: usize| *SoftKeys::from_seed(hash(&[&number.to_le_bytes()])).public();
-        let mut list = ContactList::new(&Config::default());
+        let mut list = ContactList::new(key(usize::MAX), &Config::default());
         for number in (0..MAX_CONTACTS).chain([0]) {
             assert_eq!(list.insert(key(number)), None);
         }

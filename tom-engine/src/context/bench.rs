@@ -46,7 +46,7 @@ impl Bench {
             live_window: usize::MAX,
             keys: SoftKeys::from_seed([number; 32]),
             settings: Settings::default(),
-            contacts: ContactList::new(&Config::default()),
+            contacts: ContactList::new(crate::testing::key(number), &Config::default()),
             live: Live::new(256, 4_096),
             news: News::default(),
             outputs: Outputs::new(true, true),
@@ -160,6 +160,12 @@ impl Context for Bench {
     fn note_traffic(&mut self, _peer: PublicKey) {}
 
     fn note_written_to(&mut self, _peer: PublicKey) {}
+
+    fn note_retired(&mut self, statement: crate::wire::retirement::Statement) {
+        self.contacts.note_retired(statement, &mut self.outputs);
+    }
+
+    fn recall_from_retired(&mut self) {}
 
     fn note_new_members(&mut self) {}
 

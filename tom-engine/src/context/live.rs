@@ -299,12 +299,13 @@ impl dyn Context + '_ {
         to: PublicKey,
         payload: &[u8],
         class: Class,
+        lifetime: Span,
     ) -> Result<Option<MessageId>, Refusal> {
         if to == self.address() {
             self.news().note_arrived(to, None, payload);
             return Ok(None);
         }
-        let lifetime = LIFETIME.plus(self.long_slack(&to)).min(LONGEST_LIFETIME);
+        let lifetime = lifetime.plus(self.long_slack(&to)).min(LONGEST_LIFETIME);
         let mut message = Outgoing::new(to, payload)
             .class(class)
             .lifetime(Some(lifetime))
@@ -323,7 +324,7 @@ impl dyn Context + '_ {
         class: Class,
     ) -> Result<(), (Refusal, Vec<u8>)> {
         let sent = self.now();
-        match self.send_live(peer, &payload, class) {
+        match self.send_live(peer, &payload, class, LIFETIME) {
             Ok(Some(id)) => {
                 let flight = Flight {
                     peer,
@@ -343,6 +344,12 @@ impl dyn Context + '_ {
         Ok(())
     }
 
+    /// Sends an empty frame for the directory, which any node proves and then ignores.
+    pub(crate) fn send_probe(&mut self, to: PublicKey) -> Option<MessageId> {
+        let payload = live_payload(Port::DIRECTORY, PortHeader::QUIET, 0);
+        (self.send_live(to, &payload, Class::Normal, LOOSE_LIFETIME)).ok()?
+    }
+
     /// Sends a frame that may be lost.
     pub(crate) fn send_loose(&mut self, to: PublicKey, payload: &[u8]) {
         self.send_loose_under(Allowance::Fixed, to, payload);
@@ -356,7 +363,7 @@ impl dyn Context + '_ {
             self.drain();
             self.recall_live(evicted.id);
         }
-        if let Ok(Some(id)) = self.send_live(to, payload, Class::Normal) {
+        if let Ok(Some(id)) = self.send_live(to, payload, Class::Normal, LIFETIME) {
             let frame = Loose {
                 allowance,
                 id,

@@ -25,6 +25,7 @@ use crate::api::{Event, Reply, RequestError, RequestId};
 use crate::contacts::ContactList;
 use crate::output::Outputs;
 use crate::sorted::SortedSet;
+use crate::wire::retirement::Statement;
 use crate::wire::roster::{COMPUTER, ON_RADIO, PHONE, SERVER};
 use crate::{Port, StoreKey};
 pub(crate) use alarm::Alarm;
@@ -81,6 +82,10 @@ pub(crate) trait Context {
     fn contacts(&self) -> &ContactList;
     /// Call this only for what the user has asked for, with the address that the user has given.
     fn make_contact(&mut self, peer: PublicKey);
+    /// From now on nothing goes to the statement's key.
+    fn note_retired(&mut self, statement: Statement);
+    /// Recalls the messages to retired keys, and stops dialling them.
+    fn recall_from_retired(&mut self);
     /// Keeps the link to this peer from resting.
     fn note_traffic(&mut self, peer: PublicKey);
     /// The same for something that the user sends or fetches. It may make a friend.

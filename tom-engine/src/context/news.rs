@@ -46,10 +46,12 @@ pub(crate) struct News {
     pub(crate) members: Vec<(u32, [u8; 32])>,
     /// A loose frame has settled, so there is room for another.
     pub(crate) has_more_room: bool,
-    /// The stored messages whose proof a room waits for. Each moves to `proven` when that comes.
+    /// The messages whose proof a room waits for. Each moves to `proven` when that comes.
     pub(crate) awaited: SortedSet<MessageId>,
     pub(crate) proven: Vec<MessageId>,
     pub(crate) returns: Returns,
+    /// A retirement has been read back from the store.
+    pub(crate) has_restored_retirement: bool,
 }
 
 impl News {

@@ -16,6 +16,7 @@ use super::{Name, locate};
 use crate::api::{RequestId, reply};
 use crate::context::Context;
 use crate::wire::directory::{Entry, Location, MAX_LOCATED};
+use crate::wire::grant::Grant;
 use crate::wire::name;
 
 /// What has not answered within a step is asked again, or others are asked.
@@ -217,7 +218,7 @@ impl Lookup {
             return;
         };
         for entry in entries.iter().take(MAX_ENTRIES) {
-            if !entry.has_tags(tags) {
+            if !entry.has_tags(tags) || rests_on_retired(cx, entry) {
                 continue;
             }
             let is_this = |known: &reply::Provider| known.address.0 == entry.provider;
@@ -339,6 +340,21 @@ impl Lookup {
         let answers = self.asked.iter().filter(counts).count();
         !point.members.is_empty() && answers >= self.wanted.min(point.members.len())
     }
+}
+
+/// Whether a retired key is the provider, or has signed its grant. Spec RET-6.
+fn rests_on_retired(cx: &dyn Context, entry: &Entry<'_>) -> bool {
+    let contacts = cx.contacts();
+    if contacts.retired.is_empty() {
+        return false;
+    }
+    let is_void = |grant: Grant| {
+        grant
+            .links()
+            .iter()
+            .any(|it| contacts.is_retired(&it.signer))
+    };
+    contacts.is_retired(&entry.provider) || Grant::parse(entry.grant).is_some_and(is_void)
 }
 
 #[cfg(test)]

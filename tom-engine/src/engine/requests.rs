@@ -17,6 +17,7 @@ use crate::api::{Code, Reply, Request, RequestError, RequestId, reply};
 use crate::files::Start;
 use crate::kinds::Promise;
 use crate::messenger::{Submission, submitted};
+use crate::rooms::relied_on;
 use crate::safety_number;
 
 /// What a request has come to by the time that it is started.
@@ -98,6 +99,11 @@ impl<K: Keys> Engine<K> {
         // Any request may give a room work, except the one that comes by the thousand.
         if !matches!(request, Request::Submit(_)) {
             messenger.news.is_due = true;
+        }
+        if HAS_STREAMS && !messenger.contacts.retired.is_empty() {
+            for key in relied_on(&request) {
+                messenger.contacts.check_not_retired(&key)?;
+            }
         }
         let is_automatic = matches!(&request, Request::Submit(message) if message.automatic);
         let own = messenger.base.address();
@@ -234,6 +240,12 @@ impl<K: Keys> Engine<K> {
                 Handled::OK
             }
             Request::Ports(_) => Now(Reply::Ports(rooms.ports.list())),
+            // Its record holds the statement.
+            Request::Block(request)
+                if messenger.contacts.retired.contains_key(&request.address.0) =>
+            {
+                Handled::OK
+            }
             Request::Block(request) => {
                 let given_up = Declines::of(messenger).check(Promise::Blocks)?;
                 let peer = request.address.0;
@@ -256,7 +268,11 @@ impl<K: Keys> Engine<K> {
                 messenger.base.wake();
                 Handled::OK
             }
-            Request::Blocked(_) => Now(Reply::Blocked(rooms.ports.list_blocked())),
+            Request::Blocked(_) => {
+                let mut blocked = rooms.ports.list_blocked();
+                blocked.retain(|address| !messenger.contacts.is_retired(&address.0));
+                Now(Reply::Blocked(blocked))
+            }
             Request::SlowStrangers(request) => {
                 let base = &mut messenger.base;
                 messenger
@@ -330,6 +346,17 @@ impl<K: Keys> Engine<K> {
                 let number = safety_number::between(&own, &request.address.0)?;
                 Now(Reply::SafetyNumber(number))
             }
+
+            // Retired keys.
+            Request::SignRetirement(_) => Now(Reply::Retirement(rooms.sign_retirement(messenger))),
+            Request::Retire(request) => {
+                let given_up = Declines::of(messenger).check(Promise::Blocks)?;
+                Now(Reply::Retirement(reply::Retirement {
+                    given_up: given_up.map(Into::into),
+                    ..rooms.retire(messenger, &request)?
+                }))
+            }
+            Request::Retirements(_) => Now(Reply::Retirements(rooms.list_retirements(messenger))),
 
             // The directory and services.
             Request::Find(request) => {

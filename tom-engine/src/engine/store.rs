@@ -8,6 +8,7 @@ use super::Engine;
 use crate::messenger::Proof;
 use crate::pacing::Counted;
 use crate::store_key::{BadRecord, Kind};
+use crate::wire::retirement::Statement;
 use crate::{FileAnswer, FileError, HAS_STREAMS, StoreKey};
 
 impl<K: Keys> Engine<K> {
@@ -83,7 +84,20 @@ impl<K: Keys> Engine<K> {
             }
             Kind::Tickets => messenger.rendezvous.restore(record, messenger.base.now),
             Kind::Pin | Kind::Contact => messenger.restore_contact(kind, record),
-            Kind::Blocked => rooms.ports.restore_block(record),
+            Kind::Blocked => match HAS_STREAMS.then(|| Statement::parse(record)).flatten() {
+                Some(statement) => {
+                    messenger
+                        .contacts
+                        .retired
+                        .insert(statement.key(), statement);
+                    if statement.key() != messenger.base.address() {
+                        rooms.ports.block_for_good(statement.key());
+                    }
+                    messenger.news.has_restored_retirement = true;
+                    Ok(())
+                }
+                None => rooms.ports.restore_block(record),
+            },
             Kind::Port => rooms.ports.restore_port(record),
             // A crash has come between its writing and its removal.
             Kind::Barrier => {

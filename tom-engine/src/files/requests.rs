@@ -5,6 +5,7 @@ use alloc::string::String;
 
 use tom_core::error::{Misuse, Refusal};
 
+use super::cause::Cause;
 use super::notices::BY_USER;
 use super::offer::Repeat;
 use super::sink::Sink;
@@ -150,6 +151,17 @@ impl Transfers {
         }
         transfer.enter(State::Cancelled);
         Ok(transfer.describe())
+    }
+
+    /// Spec RET-6.
+    pub(crate) fn cancel_with_retired(&mut self, cx: &dyn Context) {
+        for transfer in self.all.values_mut() {
+            let has_ended = matches!(transfer.state, State::Done | State::Cancelled);
+            if !has_ended && cx.contacts().is_retired(&transfer.peer) {
+                transfer.enter(State::Cancelled);
+                transfer.error = Some(Cause::new(Code::Retired, "the other end's key is retired"));
+            }
+        }
     }
 
     pub(super) fn find(&mut self, Hex(id): &Hex) -> Result<&mut Transfer, RequestError> {

@@ -34,7 +34,7 @@ impl End {
         Self {
             bench: Bench::new(number),
             streams: Streams::new(Limits::PHONE, rng(), Instant::ZERO),
-            services: Services::new(key(number), Span::ZERO, remembers_grants),
+            services: Services::new(key(number), Span::ZERO, 256, remembers_grants),
             transfers: Transfers::new(key(number), rng(), does_jobs),
         }
     }

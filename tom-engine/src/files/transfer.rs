@@ -185,7 +185,10 @@ impl Transfer {
     fn code(&self) -> Option<Code> {
         match self.state {
             State::Done => None,
-            State::Cancelled => Some(Code::Cancelled),
+            State::Cancelled => match self.error.as_ref().map(|cause| cause.code) {
+                Some(Code::Retired) => Some(Code::Retired),
+                Some(_) | None => Some(Code::Cancelled),
+            },
             State::Failed => self.error.as_ref().map(|cause| cause.code),
             State::Offered | State::Moving if self.error.is_some() => Some(Code::AwaitsResume),
             State::Hashing => Some(Code::AwaitsDisk),
@@ -249,8 +252,8 @@ impl Transfer {
             // Each fetch of a post's file is a transfer of its own, and an offer that has waited is scanned again.
             source.keep_only_tree();
         }
-        if self.peer == own {
-            // The file of a post is offered to nobody.
+        if self.peer == own || round.cx.contacts().is_retired(&self.peer) {
+            // The file of a post is offered to nobody, and a retired key is told nothing.
             self.notice.clear();
         }
         self.send_notice(round);

@@ -222,12 +222,14 @@ impl Group {
             if self.roster.logs[log].is_sealed {
                 continue;
             }
+            let is_retired = cx.contacts().is_retired(&self.roster.logs[log].signer);
+            let is_recent = |closed: UnixTime| cx.steady_time(SEAL_AFTER) < closed.plus(SEAL_AFTER);
             let ending = match closed_at(&self.roster, log) {
                 // An heir adds itself when it repeats what an admin's log has said.
                 None if self.roster.logs[log].signer == cx.address() => continue,
-                None if has_lost_its_admin(self, log) => Ending::Close,
+                None if is_retired || has_lost_its_admin(self, log) => Ending::Close,
                 None => continue,
-                Some(closed) if cx.steady_time(SEAL_AFTER) < closed.plus(SEAL_AFTER) => continue,
+                Some(closed) if is_recent(closed) && !is_retired => continue,
                 Some(_) if self.may_seal(cx.now()) => Ending::Seal,
                 Some(_) => {
                     // The owner looks again once it may have caught up.

@@ -45,6 +45,7 @@ impl Group {
         for (key, _) in self.invited.take_if(|_, invited| invited.until <= time) {
             record::unstore_invited(cx, &self.id, &key);
         }
+        self.remove_retired(cx);
         if self.ender_of_logs() == Some(own) && self.state == GroupState::Member {
             self.end_stale_logs(cx);
         }

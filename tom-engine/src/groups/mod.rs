@@ -13,7 +13,7 @@
 //! |---|---|
 //! | `requests`, `replies`, `frames` | take what the application and other nodes ask, and answer them |
 //! | `table`, `group`, `record` | keep the groups, in memory and in the store |
-//! | `invitations`, `inviting`, `membership`, `admins`, `owners`, `duties`, `addressees` | say who is in a group |
+//! | `invitations`, `inviting`, `membership`, `admins`, `owners`, `duties`, `addressees`, `retired` | say who is in a group |
 //! | `sync`, `here`, `wanted` | catch up with other members |
 //! | `writing`, `taking`, `carry`, `receipts`, `peers` | bring a post to each member, and its receipts back |
 //! | `posts`, `held_posts`, `held`, `bits` | hold the posts |
@@ -42,6 +42,7 @@ mod receipts;
 mod record;
 mod replies;
 mod requests;
+mod retired;
 mod serials;
 mod sync;
 mod table;

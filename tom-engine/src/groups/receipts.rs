@@ -99,7 +99,9 @@ impl Receipts {
 /// An author checks a receipt. A keeper cannot, so it takes one only from the member itself. Spec GRP-19.
 fn is_credible(cx: &dyn Context, held: &Held, claim: Claim, sender: &PublicKey) -> bool {
     let member = held.key_of(claim.number.into());
-    if held.is_own() {
+    if cx.contacts().is_retired(&member) {
+        false
+    } else if held.is_own() {
         let expected = receipt(&cx.keys(), &member, &held.hash, &member);
         expected == Some(claim.proof) || planted!(trusts_the_hub)
     } else {

@@ -41,6 +41,7 @@ impl Invitation {
             inviter: Some(self.inviter.into()),
             members: 0,
             keepers: Vec::new(),
+            retired_admin: None,
         }
     }
 }
@@ -63,6 +64,7 @@ impl Group {
             inviter: was_invited.then(|| self.part.inviter.into()),
             members: self.current.members.len() as u32,
             keepers,
+            retired_admin: self.retired_admin(cx).map(Into::into),
         }
     }
 

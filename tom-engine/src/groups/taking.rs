@@ -150,6 +150,9 @@ impl Group {
         if !Guard::new(cx, below.ports, below.services).lets_in(&author, Door::Post) {
             return Err(Rejection::Blocked);
         }
+        if held.is_for_application() && self.retired_admin(cx).is_some() {
+            return Err(Rejection::Blocked);
+        }
         // Last, since it costs the most.
         if !arrival.is_genuine(&held) {
             return Err(Rejection::Forged);

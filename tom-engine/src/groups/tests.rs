@@ -39,7 +39,7 @@ impl Node {
             bench: Bench::new(number),
             groups: Groups::new(rng(), BUDGET),
             ports: Ports::default(),
-            services: Services::new(key(number), Span::from_secs(60), stores_decisions),
+            services: Services::new(key(number), Span::from_secs(60), 256, stores_decisions),
             transfers: Transfers::new(key(number), rng(), has_files),
         }
     }

@@ -85,6 +85,9 @@ impl Group {
             Some(number) if self.state == GroupState::Member => number,
             Some(_) | None => return Err(no_member()),
         };
+        if kind != ENTRIES {
+            self.check_no_retired_reader(cx)?;
+        }
         let expiry = new_expiry(cx)?;
         // Only the application's posts are counted, so that a gap shows it one that has expired.
         let number = if kind == ENTRIES {

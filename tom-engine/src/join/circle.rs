@@ -78,6 +78,10 @@ impl Circle {
         new
     }
 
+    pub(super) fn unfriend(&mut self, is_chosen: &dyn Fn(&PublicKey) -> bool) {
+        self.friends.retain(|friend| !is_chosen(friend));
+    }
+
     pub(super) fn is_friend(&self, peer: &PublicKey) -> bool {
         self.friends.contains(peer)
     }

@@ -239,6 +239,12 @@ impl Seeker {
         new
     }
 
+    /// These are not sought any more. They are still dialled as anybody is, by a node that has no link.
+    pub(crate) fn unfriend(&mut self, is_chosen: &dyn Fn(&PublicKey) -> bool, now: Instant) {
+        self.circle.unfriend(is_chosen);
+        self.gather(now);
+    }
+
     pub(crate) fn network_changed(&mut self, now: Instant) {
         self.no_room.network_changed();
         self.dials.reset_backoff(now, &mut self.rng, |_| true);

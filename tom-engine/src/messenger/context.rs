@@ -17,6 +17,7 @@ use crate::contacts::ContactList;
 use crate::context::{Context, Live, News, Reach};
 use crate::output::Outputs;
 use crate::sorted::SortedSet;
+use crate::wire::retirement::Statement;
 
 impl<K: Keys> Context for Messenger<K> {
     fn now(&self) -> Instant {
@@ -114,6 +115,14 @@ impl<K: Keys> Context for Messenger<K> {
 
     fn note_stranger(&mut self, peer: PublicKey) {
         self.peering().note_stranger(&peer);
+    }
+
+    fn note_retired(&mut self, statement: Statement) {
+        self.on_retired(statement);
+    }
+
+    fn recall_from_retired(&mut self) {
+        self.recall_all_from_retired();
     }
 
     fn note_written_to(&mut self, peer: PublicKey) {

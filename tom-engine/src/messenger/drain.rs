@@ -120,7 +120,12 @@ impl<K: Keys> Messenger<K> {
                 self.spool.note_settled();
                 self.backlog.may_have_room = true;
             }
-            Core::Live { id, proven } => return self.live.note_settled(id, proven, &mut self.news),
+            Core::Live { id, proven } => {
+                if proven {
+                    self.news.note_proven(id);
+                }
+                return self.live.note_settled(id, proven, &mut self.news);
+            }
             Core::Near { tag, member } if self.network.spares.note_member(tag, member) => {
                 self.base.wake()
             }

@@ -11,6 +11,7 @@
 //! | `store.rs` | records that are restored or written |
 //! | `links.rs`, `carriers.rs` | links that come and go |
 //! | `requests.rs` | the requests that give the core a command |
+//! | `retired.rs` | the refusal of all that would go to a retired key |
 //! | `context.rs` | the rooms |
 //!
 //! The smaller parts are in this folder:
@@ -47,6 +48,7 @@ mod receive;
 mod records;
 mod requests;
 mod restored;
+mod retired;
 mod retry;
 mod send;
 mod spool;
@@ -138,7 +140,7 @@ impl<K: Keys> Messenger<K> {
         }
         Self {
             rendezvous,
-            contacts: ContactList::new(config),
+            contacts: ContactList::new(base.address(), config),
             has_ports: config.ports,
             shares: Shares::new(inbox, outbox, blocks),
             spool: MaybeSpool::new(config.spool.filter(|_| is_durable)),
@@ -302,6 +304,7 @@ impl<K: Keys> Messenger<K> {
 
     /// A command that sends a message returns its id.
     pub(crate) fn command(&mut self, command: Command<'_>) -> Result<Option<MessageId>, Refusal> {
+        self.check_recipient(&command)?;
         accepted(self.feed_or_drain(|| Input::Command(command)))
     }
 }

@@ -42,6 +42,7 @@ impl<K: Keys> Peering<'_, K> {
     /// Call it when all records are restored, and when the driver has named others.
     pub(crate) fn on_contacts_changed(&mut self) {
         self.forgive_contacts();
+        self.contacts.unverify_retired(&mut self.base.outputs);
         if !self.is_restoring {
             self.contacts.copy_all_pins(self.base);
         }
@@ -62,6 +63,7 @@ impl<K: Keys> Peering<'_, K> {
 
     /// Dials a peer until it answers, and again whenever it is lost.
     fn befriend(&mut self, peer: &Peer) -> Result<(), RequestError> {
+        self.contacts.check_not_retired(&peer.address)?;
         // A node that knows no address of its own cannot tell.
         let own = self.network.candidates();
         let is_far = own.iter().any(|it| !it.ip().is_loopback()) && !peer.may_be_near(own);

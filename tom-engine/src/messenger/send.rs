@@ -98,6 +98,7 @@ impl<K: Keys> Messenger<K> {
         header: PortHeader,
         message: Outgoing<'_>,
     ) -> Result<MessageId, Refusal> {
+        self.contacts.check_not_retired(&message.to)?;
         let port = Port(header.port);
         let party = port.party(message.to.handle());
         let spooled = self

@@ -10,6 +10,7 @@ use alloc::vec::Vec;
 use tom_core::identity::PublicKey;
 
 use crate::api::reply::Person;
+pub(crate) use mark::Z_BASE_32;
 pub use mark::mark;
 pub(crate) use stored::StoredBook;
 

@@ -57,6 +57,19 @@ impl StoredBook {
         self.index();
     }
 
+    /// Takes the marks from these addresses. A driver that keeps the book in a file does the same there.
+    pub(crate) fn unverify(
+        &mut self,
+        outputs: &mut Outputs,
+        is_chosen: &dyn Fn(&PublicKey) -> bool,
+    ) {
+        let all = self.book.verified.iter().copied();
+        for address in Vec::from_iter(all.filter(is_chosen)) {
+            self.book.verified.retain(|other| *other != address);
+            self.write(outputs, Kind::Verified.key(address.as_bytes()), None);
+        }
+    }
+
     fn index(&mut self) {
         self.named.clear();
         self.named.extend(self.book.names.values());

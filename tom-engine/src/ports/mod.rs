@@ -80,6 +80,8 @@ impl OpenPort {
 pub(crate) struct Ports {
     open: SortedMap<Port, OpenPort>,
     blocked: BTreeSet<PublicKey>,
+    /// Retired keys take none of the room for the user's blocks.
+    blocked_for_good: usize,
 }
 
 impl Ports {
@@ -182,7 +184,7 @@ impl Ports {
         outputs: &mut Outputs,
         peer: PublicKey,
     ) -> Result<(), RequestError> {
-        if self.blocked.len() >= MAX_BLOCKED {
+        if self.blocked.len() >= MAX_BLOCKED + self.blocked_for_good {
             return Err(RequestError::coded(
                 Code::Limit,
                 format!(
@@ -193,6 +195,18 @@ impl Ports {
         outputs.store(Kind::Blocked.key(peer.as_bytes()), peer.as_bytes().to_vec());
         self.blocked.insert(peer);
         Ok(())
+    }
+
+    /// The caller stores the record, and lets nobody lift the block.
+    pub(crate) fn block_for_good(&mut self, peer: PublicKey) {
+        self.blocked.insert(peer);
+        self.blocked_for_good += 1;
+    }
+
+    /// Whether a key is blocked, or on the list of a port.
+    pub(crate) fn names(&self, key: &PublicKey) -> bool {
+        let mut ports = self.open.values();
+        self.is_blocked(key) || ports.any(|port| port.access.listed.contains(key))
     }
 
     pub(crate) fn unblock(&mut self, outputs: &mut Outputs, peer: PublicKey) {

@@ -88,9 +88,8 @@ impl Doorman<'_> {
             OwnPort::Streams | OwnPort::Directory => return Admit::Yes,
             OwnPort::Revocations => {
                 let owners = rooms.topics.owners();
-                rooms
-                    .services
-                    .takes_revocation(from, bytes, owners, guard.time)
+                rooms.takes_retirement(guard, bytes)
+                    || (rooms.services).takes_revocation(from, bytes, owners, guard.time)
             }
             OwnPort::Files => {
                 let is_expected = rooms.groups.expects_offer(from, bytes);

@@ -13,6 +13,7 @@ use crate::context::{Arrived, Context};
 use crate::guard::{Door, Guard};
 use crate::streams::{Caller, Kind, Reason};
 use crate::wire::grant::Grant;
+use crate::wire::retirement::Statement;
 use crate::wire::web::signal::Signal;
 use crate::wire::{directory, name, stream};
 use crate::{Port, files};
@@ -52,6 +53,10 @@ impl Rooms {
         let Some(port) = Port(header.port).own() else {
             return;
         };
+        // It was admitted just before the statement.
+        if cx.contacts().is_retired(&from) {
+            return;
+        }
         match port {
             OwnPort::Streams => {
                 if let Some(frame) = stream::Frame::parse(bytes)
@@ -73,6 +78,8 @@ impl Rooms {
             OwnPort::Revocations => {
                 if let Some(grant) = Grant::parse(bytes) {
                     self.services.on_revocation(cx, &grant);
+                } else if let Some(statement) = Statement::parse(bytes) {
+                    self.on_retirement(cx, statement);
                 }
             }
             OwnPort::Discard => {}

@@ -18,6 +18,7 @@
 
 mod admission;
 mod frames;
+mod retirement;
 mod schedule;
 
 use alloc::collections::VecDeque;
@@ -38,6 +39,7 @@ use crate::streams::{Limits, Streams};
 use crate::topics::{self, Topics};
 use crate::wire::web::signal::Signal;
 pub(crate) use admission::Doorman;
+pub(crate) use retirement::relied_on;
 
 /// The memory for posts grows with the core's outbox, which says how large the machine is. It ends at 32 MiB.
 const POST_BYTES_PER_OUTBOX_ENTRY: usize = 32 << 10;
@@ -81,7 +83,7 @@ impl Rooms {
                 now,
             ),
             directory: Directory::new(Drbg::new(seed, "directory")),
-            services: Services::new(core.own, core.skew, config.stores_decisions),
+            services: Services::new(core.own, core.skew, core.outbox, config.stores_decisions),
             transfers: Transfers::new(core.own, Drbg::new(seed, "files"), config.files),
             groups: Groups::new(Drbg::new(seed, "groups"), post_bytes),
             topics: Topics::new(Drbg::new(seed, "topics"), publication_bytes),
@@ -121,7 +123,7 @@ impl Rooms {
 
     /// Ends all that a peer has begun, once it is blocked.
     pub(crate) fn drop_peer(&mut self, cx: &mut dyn Context, peer: &PublicKey) {
-        self.streams.drop_peer(peer);
+        self.streams.drop_peers(&|other| other == peer);
         self.services.recheck_visits();
         self.transfers.forget_offers_from(cx, peer);
         self.groups.forget_invitations_from(cx, peer);

@@ -12,6 +12,10 @@ use crate::context::Context;
 
 impl Rooms {
     pub(crate) fn run_round(&mut self, cx: &mut dyn Context) {
+        if core::mem::take(&mut cx.news().has_restored_retirement) {
+            self.shut_out_retired(cx);
+        }
+
         // 1. What has happened. A proof makes room for more frames, so it comes before anybody sends.
         self.take_arrived(cx);
         self.streams.take_settled(cx);
@@ -42,7 +46,7 @@ impl Rooms {
             self.services.run_visits(cx, &self.ports, &mut self.streams);
         }
         if !self.services.revoking.is_idle() {
-            self.services.revoking.run(cx);
+            self.services.revoking.run(cx, &self.ports);
         }
 
         // 4. Files, before the groups whose posts and fetches wait for them.

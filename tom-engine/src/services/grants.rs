@@ -387,7 +387,7 @@ mod tests {
     #[test]
     fn a_revocation_that_would_be_kept_for_more_than_a_month_is_not_taken() {
         let (services, now) = (
-            Services::new(key(1), Span::ZERO, false),
+            Services::new(key(1), Span::ZERO, 256, false),
             UnixTime::from_secs(0),
         );
         let is_taken = |expiry: u64| {

@@ -2,6 +2,7 @@
 
 use alloc::{format, vec::Vec};
 
+use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
 
 use super::Services;
@@ -101,6 +102,22 @@ impl Services {
         }
         self.grants.remove_issued(cx, &id);
         Ok(())
+    }
+
+    /// Those who hold a grant of this node.
+    pub(crate) fn holders(&self) -> impl Iterator<Item = PublicKey> {
+        let issued = self.grants.issued.values();
+        issued.map(|it| it.grant.last().terms.holder)
+    }
+
+    /// Spec RET-6.
+    pub(crate) fn revoke_from_retired(&mut self, cx: &mut dyn Context) {
+        let grants = self.grants.issued.values().map(|it| &it.grant);
+        let void = grants.filter(|it| cx.contacts().is_retired(&it.last().terms.holder));
+        for grant in Vec::from_iter(void.map(|it| Hex(it.as_bytes().into()))) {
+            let _is_revoked_here_in_any_case = self.revoke(cx, &request::Revoke::new(grant));
+        }
+        self.recheck_visits();
     }
 
     /// Takes a revocation that was [admitted](Self::takes_revocation).

@@ -13,6 +13,7 @@ mod attempts;
 mod doubt;
 mod grants;
 mod issuing;
+mod probes;
 mod requests;
 mod revoking;
 mod visits;
@@ -74,7 +75,7 @@ pub(crate) struct Services {
 }
 
 impl Services {
-    pub(crate) fn new(own: PublicKey, skew: Span, remembers_grants: bool) -> Self {
+    pub(crate) fn new(own: PublicKey, skew: Span, outbox: u32, remembers_grants: bool) -> Self {
         Self {
             own,
             skew,
@@ -82,7 +83,7 @@ impl Services {
             visits: Visits::default(),
             attempts: Attempts::default(),
             grants: Grants::default(),
-            revoking: Revoking::new(skew),
+            revoking: Revoking::new(skew, outbox),
             doubt: Doubt::default(),
             remembers_grants,
         }
@@ -99,6 +100,12 @@ impl Services {
             self.revoking.deadline(),
         ];
         deadlines.into_iter().flatten().min()
+    }
+
+    /// Whether a key owns the name of a service here, is on its list, or holds a grant of this node.
+    pub(crate) fn names(&self, key: &PublicKey) -> bool {
+        let names_it = |it: &Service| it.name.owner == Some(*key) || it.access.listed.contains(key);
+        self.all.values().any(names_it) || self.holders().any(|holder| holder == *key)
     }
 
     pub(crate) fn serve(
@@ -247,7 +254,7 @@ mod tests {
     fn a_call_whose_provider_never_answers_is_refused_at_its_deadline() {
         let bench = &mut Bench::new(1);
         let mut streams = Streams::new(Limits::PHONE, rng(), Instant::ZERO);
-        let mut services = Services::new(key(1), Span::ZERO, false);
+        let mut services = Services::new(key(1), Span::ZERO, 256, false);
         let mut directory = Directory::new(rng());
         let call = request::Call::new("echo".into(), Hex(vec![1]))
             .to(vec![key(2).into()])

@@ -173,8 +173,8 @@ impl Streams {
     }
 
     /// Resets the streams of a peer that is blocked. Spec SRV-8.
-    pub(crate) fn drop_peer(&mut self, peer: &PublicKey) {
-        self.reset_where(&|stream| stream.peer == *peer);
+    pub(crate) fn drop_peers(&mut self, is_chosen: &dyn Fn(&PublicKey) -> bool) {
+        self.reset_where(&|stream| is_chosen(&stream.peer));
     }
 
     /// Resets the streams that still have an owner. Returns whether any stream is left.

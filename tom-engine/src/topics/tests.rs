@@ -26,7 +26,7 @@ impl Subscriber {
             topics,
             ports: Ports::default(),
             directory,
-            services: Services::new(key(number), Span::from_secs(60), false),
+            services: Services::new(key(number), Span::from_secs(60), 256, false),
             topic: subscription.topic,
         }
     }

@@ -10,6 +10,7 @@ pub mod manifest;
 mod membership;
 pub mod name;
 pub mod notice;
+pub mod retirement;
 pub mod roster;
 pub mod stream;
 pub mod topic;

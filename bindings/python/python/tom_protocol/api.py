@@ -30,6 +30,7 @@ Code: TypeAlias = Literal[
     "node_stopped",
     "unproven",
     "expired",
+    "retired",
     "last_anchor",
     "service_taken",
     "no_provider",
@@ -107,6 +108,7 @@ class Group(TypedDict):
     members: int  # The number of members, as far as this node knows.
     name: str  # The name that the owner gave the group.
     owner: Address  # The address that owns the group. An invitation names the one that created it.
+    retired_admin: Address | None  # A retired key that can still change the members. Meanwhile this node neither posts nor takes posts. If it is the owner's or the founder's, start a new group.
     state: GroupState  # The state of this node's membership.
 
 AcceptInvitationAnswer: TypeAlias = Group
@@ -801,6 +803,34 @@ class ReplyRequest(TypedDict):
 
 ReplyAnswer: TypeAlias = Done
 
+class _RetireRequest(TypedDict):
+    do: Literal["retire"]
+    statement: str  # A text with the statement, which begins with `tom-retired:`.
+
+class RetireRequest(_RetireRequest, TypedDict, total=False):
+    """Retires a key at this node, for good, and tells others until each has proven it. Nothing goes to that key any
+    more, and nothing is taken from it."""
+    stop_telling: bool  # Whether to give up on those who have not proven it so far.
+    tell: list[Address]  # Whom to tell, besides those who are being told. Default: nobody, or for this node's own key everybody that `sign_retirement` lists.
+
+class _Retirement(TypedDict):
+    address: Address  # The retired address.
+    declining: list[Address]  # Those of `untold` whose node answers but does not take the statement. It runs release 0.3 to 0.6, or does not know the key. Tell them in another way.
+    statement: str  # The statement, as a text to print or to paste.
+    untold: list[Address]  # Those who are to be told, and have not proven it yet.
+
+class Retirement(_Retirement, TypedDict, total=False):
+    """A key that is no longer to be trusted, by its own word. It names no successor."""
+    given_up: str | None  # What this node gives up, in the reply to `retire`: one that stores no decisions forgets the retirement when it stops.
+
+RetireAnswer: TypeAlias = Retirement
+
+class RetirementsRequest(TypedDict):
+    """Lists the retired keys that this node has heard of."""
+    do: Literal["retirements"]
+
+RetirementsAnswer: TypeAlias = list[Retirement]
+
 class _RevokeRequest(TypedDict):
     do: Literal["revoke"]
     grant: Hex  # The grant to revoke.
@@ -912,6 +942,13 @@ class SetVerifiedRequest(TypedDict):
     verified: bool  # Whether the address is verified from now on.
 
 SetVerifiedAnswer: TypeAlias = Person
+
+class SignRetirementRequest(TypedDict):
+    """Signs the statement that retires this node's key, and lists whom to tell. Nothing is sent or stored. Whoever has
+    the statement can retire the key, for good."""
+    do: Literal["sign_retirement"]
+
+SignRetirementAnswer: TypeAlias = Retirement
 
 class _SlowStrangersRequest(TypedDict):
     do: Literal["slow_strangers"]
@@ -1200,7 +1237,7 @@ class TransfersRequest(TypedDict):
 TransfersAnswer: TypeAlias = list[Transfer]
 
 class UnblockRequest(TypedDict):
-    """Lifts a block. Messages from that address that have not expired may then arrive."""
+    """Lifts a block. Messages from that address that have not expired may then arrive. A retired key stays shut out."""
     address: Address  # The address to unblock.
     do: Literal["unblock"]
 
@@ -1384,6 +1421,12 @@ class PublisherShutEvent(TypedDict):
     publisher: Address  # The publisher's address.
     topic: Hex  # The topic's id.
 
+class RetiredEvent(TypedDict):
+    """A key is retired, which may be this node's own. The event comes once, and `retirements` lists the key from then
+    on."""
+    address: Address  # The retired address.
+    event: Literal["retired"]
+
 class StoreFailsEvent(TypedDict):
     """The driver cannot write its store, or has left a record unanswered for 30 s. Messages wait until it works."""
     event: Literal["store_fails"]
@@ -1423,6 +1466,7 @@ Event: TypeAlias = (
     | TableFullEvent
     | SlowedEvent
     | PublisherShutEvent
+    | RetiredEvent
     | StoreFailsEvent
     | StoreWorksEvent
     | MissedEvent
@@ -1480,6 +1524,8 @@ Request: TypeAlias = (
     | RemoveMemberRequest
     | RemoveNameRequest
     | ReplyRequest
+    | RetireRequest
+    | RetirementsRequest
     | RevokeRequest
     | SafetyNumberRequest
     | SendFileRequest
@@ -1489,6 +1535,7 @@ Request: TypeAlias = (
     | SetAnchorRequest
     | SetNameRequest
     | SetVerifiedRequest
+    | SignRetirementRequest
     | SlowStrangersRequest
     | StatusRequest
     | StreamCloseRequest

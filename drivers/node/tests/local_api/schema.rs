@@ -108,6 +108,12 @@ fn ask_about_ports_and_grants(api: &mut Api) {
     ] {
         assert_ne!(done(api, request), json!([]));
     }
+    let statement = done(api, json!({ "do": "sign_retirement" }))["statement"].take();
+    done(
+        api,
+        json!({ "do": "retire", "statement": statement, "stop_telling": true }),
+    );
+    assert_ne!(done(api, json!({ "do": "retirements" })), json!([]));
 }
 
 fn use_a_service(caller: &mut Api, provider: &mut Api, at: &Node) {

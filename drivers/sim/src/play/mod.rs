@@ -39,6 +39,8 @@ mod script;
 mod served;
 mod sessions;
 mod tasks;
+#[cfg(test)]
+mod theft_test;
 mod topic;
 mod twins;
 mod verdicts;

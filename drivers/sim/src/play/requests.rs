@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tom_core::identity::{Keys, SoftKeys};
 use tom_core::wire::Reference;
 use tom_engine::api::{self, Address, GroupState, Hex, Id, Reply, Request, request as r};
+use tom_engine::wire::retirement::Statement;
 
 use super::files::INBOX;
 use super::{Asked, Done, Player};
@@ -92,6 +93,8 @@ struct Arguments {
     name: String,
     path: String,
     bytes: Hex,
+    /// The retirement of a key that no node has.
+    statement: String,
     life_s: Option<u64>,
     coin: bool,
     sent: Id,
@@ -143,6 +146,9 @@ const MAKERS: [Maker; Request::NAMES.len()] = [
     |a| r::RemoveName::new(a.name).into(),
     |a| r::SetVerified::new(a.peer, a.coin).into(),
     |a| r::SafetyNumber::new(a.peer).into(),
+    |_| r::SignRetirement::new().into(),
+    |a| r::Retire::new(a.statement).into(),
+    |_| r::Retirements::new().into(),
     |a| r::Serve::new(a.name).public(true).list(a.coin).into(),
     |a| r::Unserve::new(a.name).into(),
     |_| r::Services::new().into(),
@@ -286,6 +292,7 @@ impl Player {
             name,
             path: self.sim.create_file(node, FILE_SIZE)?,
             bytes: Hex(bytes.into()),
+            statement: Statement::sign(&SoftKeys::from_seed(bytes)).to_text(),
             life_s: peer.is_none().then_some(SHORT_LIFE_S),
             coin: number.is_multiple_of(2),
             sent: Id(Reference(notes.sent)),

@@ -277,6 +277,9 @@ impl Pump {
                 "the publisher {publisher} is shut out, because a revocation may have been lost: if the topic's owner has \
                  revoked nobody, run `tom grants --confirm {issuer}`"
             ),
+            Event::Retired { address, .. } if !crate::flavour::ROUTER => tracing::warn!(
+                "the key {address} is retired, since it was lost or stolen; `tom retired` lists such keys"
+            ),
             Event::StoreFails => self.store_fails = true,
             Event::StoreWorks => self.store_fails = false,
             Event::NoHome { .. } => tracing::warn!(

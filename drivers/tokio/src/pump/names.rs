@@ -52,6 +52,22 @@ impl NamesFile {
         if self.names.is_some() || self.path.exists() {
             let _each_use_of_a_name_says_why = self.current(engine);
         }
+        self.unverify_retired(engine);
+    }
+
+    /// The engine has taken the marks of retired keys from its own book.
+    fn unverify_retired(&mut self, engine: &mut Engine) {
+        let kept = &engine.address_book().verified;
+        let has_more = |names: &&mut Names| names.book().verified.len() > kept.len();
+        let Some(names) = self.names.as_mut().filter(has_more) else {
+            return;
+        };
+        let retired = names.verified().copied().filter(|key| !kept.contains(key));
+        for key in Vec::from_iter(retired) {
+            let _tried_again_in_a_second = names.set_verified(key, false);
+        }
+        // Another process may have had its turn just before this one.
+        engine.set_address_book(names.book().clone());
     }
 
     /// The names as they are now. The engine has them too.

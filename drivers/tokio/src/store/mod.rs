@@ -54,6 +54,7 @@ use tom_engine::{Engine, StoreKey};
 use crate::error::Error;
 pub use decisions::{export_decisions, import_decisions};
 use files::{Files, Location, PUT_BACK};
+pub use offline::sign_retirement;
 pub(crate) use offline::{answer, outbox};
 pub use record::Kept;
 use record::Key;

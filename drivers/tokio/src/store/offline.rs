@@ -4,12 +4,13 @@ use std::path::Path;
 
 use tom_core::Settings;
 use tom_core::api::RecordKind;
+use tom_core::identity::PublicKey;
 use tom_core::storage::Capacities;
-use tom_engine::api::{Reply, Request, RequestError};
+use tom_engine::api::{Reply, Request, RequestError, reply, request};
 use tom_engine::{Output, Setup, StoreKey};
 use tom_host::{Identity, clock, seed};
 
-use super::decisions::Records;
+use super::decisions::{Records, read_exported};
 use super::files::{Files, Location};
 use super::{Store, clock as store_clock, in_order};
 use crate::error::Error;
@@ -22,7 +23,8 @@ pub(crate) fn outbox(
     capacities: Capacities,
 ) -> Result<Vec<Waiting>, Error> {
     let is_mail = |key: StoreKey| key.0[0] == RecordKind::Outbox.code() || key.is_spooled();
-    let mut engine = restore(path, identity, capacities, is_mail)?;
+    let records = read(&Location::as_found(path, identity.address()))?;
+    let mut engine = restore(records, identity, capacities, is_mail)?;
     Ok(Waiting::all(&mut engine))
 }
 
@@ -33,7 +35,37 @@ pub(crate) fn answer(
     capacities: Capacities,
     request: Request,
 ) -> Result<Reply, Error> {
-    let mut engine = restore(path, identity, capacities, StoreKey::is_above)?;
+    let records = read(&Location::as_found(path, identity.address()))?;
+    let mut engine = restore(records, identity, capacities, StoreKey::is_above)?;
+    ask(&mut engine, request)
+}
+
+/// Signs the retirement of a backup's key. `named` are those in its file `names`. Also returns those of the people to
+/// tell who were its contacts.
+///
+/// # Errors
+/// The bytes are no exported decisions.
+#[doc(hidden)]
+pub fn sign_retirement(
+    identity: Identity,
+    decisions: &[u8],
+    mut named: Vec<PublicKey>,
+) -> Result<(reply::Retirement, Vec<PublicKey>), Error> {
+    let malformed = || Error::Settings("the backup's decisions are malformed".into());
+    let records = read_exported(decisions).ok_or_else(malformed)?;
+    let mut engine = restore(records, identity, Capacities::phone(), StoreKey::is_above)?;
+    engine.admit_only_contacts(Some(named.clone()));
+    let signed = ask(&mut engine, request::SignRetirement::new().into())?;
+    let contacts = ask(&mut engine, request::Contacts::new().into())?;
+    let (Reply::Retirement(signed), Reply::Contacts(contacts)) = (signed, contacts) else {
+        return Err(malformed());
+    };
+    named.extend(contacts.iter().map(|contact| contact.address.0));
+    named.retain(|peer| signed.untold.contains(&(*peer).into()));
+    Ok((signed, named))
+}
+
+fn ask(engine: &mut Engine, request: Request) -> Result<Reply, Error> {
     engine.tick(clock::now());
     while engine.poll().is_some() {}
     let accepted = engine.request(clock::now(), request);
@@ -47,12 +79,11 @@ pub(crate) fn answer(
 }
 
 fn restore(
-    path: &Path,
+    records: Records,
     identity: Identity,
     capacities: Capacities,
     is_needed: fn(StoreKey) -> bool,
 ) -> Result<Engine, Error> {
-    let records = read(&Location::as_found(path, identity.address()))?;
     let then = store_clock::reading(&records).now();
     let mut setup = Setup::native();
     // It only reads, so it needs no network and asks for no keys.

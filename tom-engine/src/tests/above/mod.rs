@@ -22,6 +22,7 @@ mod many_files;
 mod merging;
 mod people;
 mod ports;
+mod retirement;
 mod rosters;
 mod sent_again;
 mod shares;

@@ -18,7 +18,8 @@ const GROUPS: &[(&str, &[&str])] = &[
     (
         "People",
         &[
-            "peers", "name", "names", "verify", "invites", "block", "unblock", "unpin", "anchor",
+            "peers", "name", "names", "verify", "invites", "block", "unblock", "retired", "unpin",
+            "anchor",
         ],
     ),
     (
@@ -31,6 +32,7 @@ const GROUPS: &[(&str, &[&str])] = &[
         "Your node",
         &[
             "id", "status", "stop", "config", "service", "attach", "backup", "restore", "lock",
+            "retire",
         ],
     ),
     (

@@ -36,6 +36,7 @@ use tools::{decode, trace};
 use {
     conversations::{groups, ui, web},
     messages::{bot, transfer},
+    own_node::retire,
     people::verify,
     services::mcp,
     tools::stress,
@@ -99,6 +100,12 @@ enum What {
     Verify(verify::VerifyArgs),
     #[command(flatten)]
     Block(block::What),
+    /// Tell your contacts that a key is lost or stolen, or take somebody's word for theirs. It is final
+    #[cfg(feature = "cli")]
+    Retire(retire::RetireArgs),
+    /// List the retired keys, and who has not heard yet
+    #[cfg(feature = "cli")]
+    Retired,
     /// Open a port for an application's messages, or list the open ones
     Port(port::PortArgs),
     /// Show the running node's status
@@ -259,6 +266,10 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         #[cfg(feature = "cli")]
         What::Get(args) => block_on(transfer::get(&common, args)),
         What::Block(what) => block_on(block::run(&common, what)),
+        #[cfg(feature = "cli")]
+        What::Retire(args) => block_on(retire::run(&common, args)),
+        #[cfg(feature = "cli")]
+        What::Retired => block_on(retire::list(&common)),
         What::Port(args) => block_on(port::run(&common, args)).map(|()| DONE),
         What::Listen(args) => block_on(listen::run(&common, args)),
         What::Chat(args) => block_on(chat::run(&common, args)),

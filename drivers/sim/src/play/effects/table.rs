@@ -97,6 +97,10 @@ pub(in crate::play) const EFFECTS: [(&str, Option<Effect>); Request::NAMES.len()
         ("remove_name", NONE),
         ("set_verified", judged(AtOnce, "a pinned peer gets nothing classical after a restore either")),
         ("safety_number", NONE),
+        ("sign_retirement", NONE),
+        // Here it retires a key that no node has. The module `theft_test` judges a real one.
+        ("retire", NONE),
+        ("retirements", NONE),
         ("serve", judged(Settled, "callers find the service in the directory")),
         ("unserve", probed(Met, "calls are refused", probes::UNSERVE, &["serve"])),
         ("services", NONE),

@@ -61,25 +61,29 @@ fn peek_at_store(path: &Path, owner: &PublicKey) -> Result<Decisions, Error> {
     Ok(decisions)
 }
 
+pub(in crate::store) fn read_exported(mut bytes: &[u8]) -> Option<Records> {
+    let mut records = Records::new();
+    while !bytes.is_empty() {
+        let (key, kept) = read_change(&mut bytes)?;
+        records.insert(key, kept?);
+    }
+    records.retain(|key, _| is_decision(key));
+    Some(records)
+}
+
 /// Gives exported decisions to the store that will be made in `path`. Their grants stay shut until the user confirms
 /// them, since they may have been revoked after the export. A store that is there already is newer, and is left alone.
 ///
 /// # Errors
 /// The bytes are no decisions, or the file cannot be written.
-pub fn import_decisions(path: &Path, owner: &PublicKey, mut bytes: &[u8]) -> Result<(), Error> {
+pub fn import_decisions(path: &Path, owner: &PublicKey, bytes: &[u8]) -> Result<(), Error> {
     let mut second = SecondCopy::beside(path, owner);
     if path.exists() || second.path().exists() {
         return Ok(());
     }
-    let mut records = Records::new();
-    while !bytes.is_empty() {
-        let Some((key, Some(kept))) = read_change(&mut bytes) else {
-            let what = "the decisions for it are malformed";
-            return Err(refused(path, what, "use another backup"));
-        };
-        records.insert(key, kept);
-    }
-    records.retain(|key, _| is_decision(key));
+    let what = "the decisions for it are malformed";
+    let mut records =
+        read_exported(bytes).ok_or_else(|| refused(path, what, "use another backup"))?;
     doubt_grants(&mut records);
     records.insert(GENERATION, generation_record(0));
     let changes = records.into_iter().map(|(key, kept)| (key, Some(kept)));

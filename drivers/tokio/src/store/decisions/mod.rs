@@ -22,6 +22,7 @@ use tom_engine::StoreKey;
 use super::log::Log;
 use super::record::{Kept, Key};
 use super::repair::INCOMPLETE;
+pub(super) use backup::read_exported;
 pub use backup::{export_decisions, import_decisions};
 pub(super) use copy::GrantsOfCopy;
 pub(super) use second::SecondCopy;

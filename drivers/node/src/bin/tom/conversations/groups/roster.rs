@@ -95,6 +95,9 @@ pub(super) async fn list(common: &Common) -> anyhow::Result<u8> {
                 "invited by {}",
                 people.full_name(&inviter.unwrap_or_default())
             )
+        } else if let Some(admin) = group.retired_admin {
+            let admin = people.full_name(&admin.to_string());
+            format!("paused, since the key of its admin {admin} is retired")
         } else if group.state == GroupState::Member {
             format!("one of {}", group.members)
         } else {

@@ -25,7 +25,9 @@ impl Model<'_> {
     /// Returns a notice, which may be empty.
     pub(super) async fn carry_out(&mut self, line: &str) -> anyhow::Result<String> {
         let command = match line.strip_prefix('/') {
-            Some(command) if !line.trim_end().contains('\n') => command.trim_end(),
+            Some(command) if !line.trim_end().contains('\n') || command.starts_with("retire ") => {
+                command.trim_end()
+            }
             _ => return self.send(line).await,
         };
         if command.starts_with('/') {
@@ -53,6 +55,10 @@ impl Model<'_> {
                     Some(text) => format!("blocked; {text}"),
                     None => "blocked; `tom unblock` undoes that".into(),
                 });
+            }
+            ("retire", text) if !text.is_empty() => {
+                let retired = self.ask(request::Retire::new(text.into())).await?;
+                self.open(retired.address.to_string());
             }
             ("invite", "") => self.make_invite().await?,
             ("invite", who) => return self.invite_member(who).await,

@@ -43,6 +43,7 @@ Ctrl-C, /quit    end
 /read            mark the rest as read, without receipts
 /name NAME       give this person a name
 /block           shut them out, delete their messages
+/retire TEXT     take a statement that a key is retired
 /history off|on  delete the history, or keep one";
 /// The row in which an invite begins.
 pub(super) const INVITE_ROW: u16 = 2;
@@ -161,11 +162,18 @@ fn title(model: &Model<'_>) -> String {
             let inviter = model.people.full_name(&inviter.unwrap_or_default());
             format!("{name}: /accept or /decline\ninvited by {inviter}")
         }
+        Some(group) if let Some(admin) = group.retired_admin => {
+            let admin = model.people.name(&admin.to_string());
+            format!("{name} · paused: the key of its admin {admin} is retired")
+        }
         Some(group) if group.state == GroupState::Member => {
             format!("{name} · members: {}", group.members)
         }
         Some(group) => format!("{name} · {}", group.state.name()),
         None if open.is_empty() => "Keys and commands".into(),
+        None if model.is_retired(open) => {
+            format!("{name} · key retired: ask for a new invite\n{open}")
+        }
         None if model.strangers().contains(open) => {
             format!("{name} is a stranger: answer, /name or /block\n{open}")
         }

@@ -85,6 +85,8 @@ pub(super) struct Model<'a> {
     pub(super) peers: Vec<KnownPeer>,
     /// The addresses of the node's contacts, without those that are blocked.
     pub(super) contacts: BTreeSet<String>,
+    /// The retired addresses. `None` until the node has been asked.
+    pub(super) retired: Option<BTreeSet<String>>,
     pub(super) announcer: Announcer,
     pub(super) groups: Vec<Group>,
     pub(super) transfers: Vec<Answer<Transfer>>,
@@ -117,6 +119,7 @@ impl<'a> Model<'a> {
             node_problem: None,
             peers: Vec::new(),
             contacts: BTreeSet::new(),
+            retired: None,
             announcer: Announcer::new(Instant::now()),
             groups: Vec::new(),
             transfers: Vec::new(),
@@ -203,6 +206,12 @@ impl<'a> Model<'a> {
             Ok(notice) => self.notice = (!notice.is_empty()).then_some((notice, false)),
             Err(error) => self.complain(tom::local_api::Failure::of(&error)),
         }
+    }
+
+    pub(super) fn is_retired(&self, address: &str) -> bool {
+        self.retired
+            .as_ref()
+            .is_some_and(|all| all.contains(address))
     }
 
     pub(super) fn draft(&mut self) -> &mut Input {

@@ -54,6 +54,7 @@ impl Model<'_> {
         if let Ok(groups) = self.ask(request::Groups::new()).await {
             self.groups = groups.typed;
         }
+        let _or_what_is_known = self.refresh_retired().await;
         let _or_what_is_known = self.refresh_transfers().await;
         self.announce();
         for group in self.groups.clone() {
@@ -68,6 +69,22 @@ impl Model<'_> {
             self.read_path(&key).await?;
         }
         self.dropped += self.history.trim(&self.strangers());
+        Ok(())
+    }
+
+    async fn refresh_retired(&mut self) -> anyhow::Result<()> {
+        let all = self.ask(request::Retirements::new()).await?.typed;
+        let all = BTreeSet::from_iter(all.iter().map(|it| it.address.to_string()));
+        let before = self.retired.as_ref().unwrap_or(&all);
+        let news = all.difference(before).map(|address| {
+            let name = self.people.name(address).replace(who::VERIFIED, "");
+            format!("{name} has retired their key, since it was lost or stolen")
+        });
+        let news = Vec::from_iter(news).join("\n");
+        if !news.is_empty() {
+            self.notice = Some((news, true));
+        }
+        self.retired = Some(all);
         Ok(())
     }
 

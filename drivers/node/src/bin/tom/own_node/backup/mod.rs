@@ -53,6 +53,22 @@ pub(crate) struct BackupArgs {
 }
 
 impl BackupArgs {
+    #[cfg(feature = "cli")]
+    pub(super) const fn new(file: PathBuf, passphrase_file: Option<PathBuf>) -> Self {
+        Self {
+            file,
+            passphrase_file,
+        }
+    }
+
+    fn read(&self) -> anyhow::Result<Vec<u8>> {
+        let mut backup = Vec::new();
+        std::fs::File::open(&self.file)
+            .and_then(|file| file.take(MAX_LEN).read_to_end(&mut backup))
+            .map_err(failed("read", &self.file))?;
+        Ok(backup)
+    }
+
     fn passphrase(&self, twice: bool) -> anyhow::Result<Passphrase> {
         let instead = "--passphrase-file or TOM_PASSPHRASE";
         match &self.passphrase_file {
@@ -172,12 +188,34 @@ fn identity_in(files: &Files) -> anyhow::Result<(tom::Address, Zeroizing<String>
     Ok((identity.address(), Zeroizing::new(text.into())))
 }
 
+/// Signs the retirement of a backup's key. Also returns where its contacts were, as `ADDRESS@HOST:PORT`.
+#[cfg(feature = "cli")]
+pub(super) fn sign_retirement(
+    args: &BackupArgs,
+) -> anyhow::Result<(tom::api::reply::Retirement, Vec<String>)> {
+    let files = unseal(&args.read()?, |salt| {
+        args.passphrase(false)?.derive_key(salt)
+    })?;
+    let bytes_of =
+        |name| say::unhex(files.get(name).map_or("", String::as_str)).map_err(WrongInput);
+    let text_of = |name| bytes_of(name).map(|it| String::from_utf8_lossy(&it).into_owned());
+    let (_, identity) = identity_in(&files)?;
+    let identity = tom::Identity::parse(&identity).context("the identity cannot be read")?;
+    let names = text_of("names")?;
+    let named = names
+        .split_whitespace()
+        .filter_map(|word| word.parse().ok());
+    let (signed, contacts) =
+        tom::store::sign_retirement(identity, &bytes_of(DECISIONS)?, named.collect())?;
+    let remembered = tom_engine::Contacts::parse(&text_of("peers")?);
+    let peers = remembered.peers().iter();
+    let peers = peers.filter(|peer| contacts.contains(&peer.address));
+    Ok((signed, peers.map(ToString::to_string).collect()))
+}
+
 pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
     let dir = common.dir()?;
-    let mut backup = Vec::new();
-    std::fs::File::open(&args.file)
-        .and_then(|file| file.take(MAX_LEN).read_to_end(&mut backup))
-        .map_err(failed("read", &args.file))?;
+    let backup = args.read()?;
     if dir.join(IDENTITY).exists() {
         bail!(
             "{} has an identity already; run `tom stop` and move that directory away, or give --data another one",

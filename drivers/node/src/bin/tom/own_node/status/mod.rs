@@ -39,12 +39,41 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
             .iter()
             .map(|line| format!("for you    {line}"));
         let first = summary.lines(&status, bus.as_ref());
-        [first, vec![String::new()], details, for_you.collect()].concat()
+        let retired = retirements(&mut node, &names).await;
+        [
+            first,
+            vec![String::new()],
+            details,
+            retired,
+            for_you.collect(),
+        ]
+        .concat()
     };
     #[cfg(not(feature = "cli"))]
     let all = lines(&status, bus.as_ref(), &names, false);
     all.iter().for_each(say::line);
     Ok(DONE)
+}
+
+/// The retired keys that somebody has still to hear of, and the node's own.
+#[cfg(feature = "cli")]
+async fn retirements(node: &mut Connection, names: &Directory) -> Vec<String> {
+    let all = node.call(request::Retirements::new()).await;
+    let mut lines = Vec::new();
+    for retired in all.unwrap_or_default() {
+        let address = retired.address.to_string();
+        let name = names.name(&address);
+        match retired.untold.len() {
+            0 if !names.is_own(&address) => {}
+            0 => lines.push(format!(
+                "retired    {name}; make a new identity in another folder"
+            )),
+            count => lines.push(format!(
+                "retired    {name}; {count} have not heard, see `tom retired`"
+            )),
+        }
+    }
+    lines
 }
 
 fn meeting(rendezvous: &Rendezvous, names: &Directory) -> Vec<String> {

@@ -156,6 +156,11 @@ impl Directory {
         Some(&user.shown)
     }
 
+    #[cfg(feature = "cli")]
+    pub(crate) fn is_own(&self, address: &str) -> bool {
+        self.own_name(address).is_some()
+    }
+
     pub(crate) fn reread_petnames(&mut self) -> anyhow::Result<()> {
         self.names = names(&self.dir)?;
         Ok(())
@@ -300,6 +305,11 @@ pub(crate) enum Bare {
 
 /// Resolves a person, and treats a claimed name without its mark as `bare` says.
 pub(crate) async fn find_among(common: &Common, text: &str, bare: Bare) -> anyhow::Result<Who> {
+    if !tom::flavour::ROUTER && tom_engine::wire::retirement::Statement::is_meant(text) {
+        return Err(wrong(
+            "that text says that a key is retired: give it to `tom retire`, and then any new invite on its own".to_owned(),
+        ));
+    }
     let dir = &common.dir()?;
     let names = names(dir)?;
     if let Some(mut who) = known(dir, &names, text)? {

@@ -1,0 +1,213 @@
+//! `tom retire` and `tom retired`: the way out of a key that is lost or stolen.
+
+use std::io::{self, IsTerminal, Read};
+use std::path::PathBuf;
+
+use anyhow::ensure;
+use clap::Args;
+use serde_json::json;
+use tom::api::{Address, reply, request};
+use tom_engine::wire::retirement::Statement;
+
+use super::backup::{self, BackupArgs};
+use crate::shared::control::{Answer, Connection};
+use crate::shared::host::Host;
+use crate::shared::output::say;
+use crate::shared::people::who::{self, Directory};
+use crate::shared::{Common, DONE, WrongInput, decisions};
+
+/// So many addresses fit into one request.
+const TOLD_AT_ONCE: usize = 2_000;
+const MAX_TEXT: u64 = 1 << 20;
+
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Without a statement or a backup, it retires this node's own key. Whoever hears of it sends nothing \
+                  more to that key, and takes nothing from it. A thief still reaches whoever has not heard."
+)]
+pub(crate) struct RetireArgs {
+    /// A text with a statement, which begins with tom-retired:, or `-` to read it from stdin
+    #[arg(conflicts_with_all = ["backup", "print"])]
+    statement: Vec<String>,
+    /// Retire the key in this backup, and tell the people in it from this node
+    #[arg(long, value_name = "FILE")]
+    backup: Option<PathBuf>,
+    /// Read the backup's passphrase from this file instead of asking. The variable TOM_PASSPHRASE works too
+    #[arg(long, value_name = "FILE", requires = "backup")]
+    passphrase_file: Option<PathBuf>,
+    /// Only print the statement, to keep on paper for later. Nothing is retired yet
+    #[arg(long, conflicts_with_all = ["tell", "stop_telling", "yes"])]
+    print: bool,
+    /// Tell this address, name or invite too, until they have proven it
+    #[arg(long, value_name = "WHO")]
+    tell: Vec<String>,
+    /// Give up on those who have not proven it
+    #[arg(long, conflicts_with = "tell")]
+    stop_telling: bool,
+    /// Do not ask, although it cannot be undone
+    #[arg(long)]
+    yes: bool,
+}
+
+/// A statement, and whom to give it to.
+struct Plan {
+    statement: Statement,
+    tell: Vec<Address>,
+    /// Where some of them are.
+    invites: Vec<String>,
+}
+
+pub(crate) async fn run(common: &Common, args: RetireArgs) -> anyhow::Result<u8> {
+    let mut plan = plan(common, &args).await?;
+    let address = plan.statement.key().to_string();
+    let statement = plan.statement.to_text();
+    if args.print {
+        common.report(
+            json!({ "address": address, "statement": statement }),
+            &statement,
+        );
+        say::note(
+            json!({ "retired": false }),
+            "nothing is retired yet. Keep this on paper, away from this machine: whoever has it can retire the key, for good",
+        );
+        return Ok(DONE);
+    }
+    for text in &args.tell {
+        let who = who::find(common, text).await?;
+        plan.tell.push(who.address.into());
+        plan.invites.extend(who.invite.map(|it| it.to_string()));
+    }
+    if args.stop_telling {
+        (plan.tell, plan.invites) = (Vec::new(), Vec::new());
+    }
+    let people = Directory::open(&common.dir()?, Vec::new())?;
+    if !args.yes {
+        confirm(&people.name_and_address(&address), plan.tell.len())?;
+    }
+    let host = Host::for_settings(common).await?;
+    let retired = carry_out(&mut host.talk().await?, &plan, args.stop_telling).await;
+    let is_running = host.own().is_none();
+    host.end().await;
+    let retired = retired?;
+    common.report(&retired, describe(&retired, &people));
+    if !retired.untold.is_empty() {
+        let node = if is_running {
+            "keep the node running"
+        } else {
+            "start `tom node`"
+        };
+        let text = format!("{node}, which tells them; `tom retired` shows who is left");
+        say::note(json!({ "running": is_running }), &text);
+    }
+    Ok(DONE)
+}
+
+async fn plan(common: &Common, args: &RetireArgs) -> anyhow::Result<Plan> {
+    let (text, tell, invites) = if let Some(file) = &args.backup {
+        let file = BackupArgs::new(file.clone(), args.passphrase_file.clone());
+        let (signed, peers) = backup::sign_retirement(&file)?;
+        (signed.statement, signed.untold, peers)
+    } else if args.statement.is_empty() {
+        let dir = common.dir()?;
+        let runs = Connection::find(common).await?.is_some();
+        ensure!(
+            runs || dir.join("identity").exists(),
+            WrongInput(format!(
+                "there is no identity in {}; give a statement, or --backup FILE",
+                dir.display()
+            ))
+        );
+        let signed = decisions::read(common, request::SignRetirement::new()).await?;
+        let mut tell = signed.typed.untold;
+        // A store that is only read does not have the names.
+        let named = who::names(&dir)?;
+        tell.extend(named.iter().map(|(_, it)| Address::from(*it)));
+        tell.sort_by_key(|it| it.0);
+        tell.dedup();
+        (signed.typed.statement, tell, Vec::new())
+    } else if args.statement == ["-"] {
+        let mut bytes = Vec::new();
+        io::stdin().take(MAX_TEXT).read_to_end(&mut bytes)?;
+        // Without its zeros, UTF-16 reads like ASCII.
+        bytes.retain(|byte| *byte != 0);
+        (
+            String::from_utf8_lossy(&bytes).into(),
+            Vec::new(),
+            Vec::new(),
+        )
+    } else {
+        (args.statement.join(" "), Vec::new(), Vec::new())
+    };
+    let why = if Statement::is_meant(&text) {
+        "that statement is cut off, mistyped or forged; nothing has changed"
+    } else {
+        "that is no statement, which begins with tom-retired:. Only a key's holder can make one; `tom block` shuts anybody out"
+    };
+    let statement = Statement::find(&text).ok_or(WrongInput(why.into()))?;
+    Ok(Plan {
+        statement,
+        tell,
+        invites,
+    })
+}
+
+fn confirm(who: &str, to_tell: usize) -> anyhow::Result<()> {
+    let told = match to_tell {
+        0 => String::new(),
+        1 => ", and one person is told".into(),
+        count => format!(", and {count} people are told"),
+    };
+    let effect = format!("This retires {who}{told}. It is final: nobody can undo it");
+    ensure!(
+        io::stdin().is_terminal(),
+        WrongInput(format!("{effect}. If you mean that, add --yes"))
+    );
+    let agrees = say::ask(&format!("{effect}. Go on? [y/N]"))?;
+    ensure!(agrees, "nothing has changed");
+    Ok(())
+}
+
+async fn carry_out(
+    node: &mut Connection,
+    plan: &Plan,
+    stop_telling: bool,
+) -> anyhow::Result<Answer<reply::Retirement>> {
+    let retire = || request::Retire::new(plan.statement.to_text());
+    let first = retire().stop_telling(stop_telling);
+    let mut retired = node.call_with_json(first).await?;
+    for chunk in plan.tell.chunks(TOLD_AT_ONCE) {
+        retired = node.call_with_json(retire().tell(chunk.into())).await?;
+    }
+    for invite in &plan.invites {
+        let _relays_may_still_reach_them = node.call(request::Join::new(invite.clone())).await;
+    }
+    Ok(retired)
+}
+
+fn describe(retired: &reply::Retirement, people: &Directory) -> String {
+    let name = |address: &Address| people.name_and_address(&address.to_string());
+    let mut lines = vec![
+        format!("{} is retired", name(&retired.address)),
+        format!("  {}", retired.statement),
+    ];
+    for peer in &retired.untold {
+        lines.push(if retired.declining.contains(peer) {
+            format!(
+                "  {} runs release 0.6 or earlier, or does not know that key: ask them to block it",
+                name(peer)
+            )
+        } else {
+            format!("  {} has not proven that they have heard", name(peer))
+        });
+    }
+    lines.join("\n")
+}
+
+pub(crate) async fn list(common: &Common) -> anyhow::Result<u8> {
+    let all = decisions::list(common, request::Retirements::new()).await?;
+    let people = Directory::open(&common.dir()?, Vec::new())?;
+    for retired in all {
+        common.report(&retired, describe(&retired, &people));
+    }
+    Ok(DONE)
+}

@@ -1,0 +1,51 @@
+//! `tom retire` and `tom retired`.
+
+use crate::common::{Dir, wait_for};
+use crate::services::{Person, pair};
+
+#[test]
+fn a_new_node_retires_the_key_in_a_backup_at_its_contacts() {
+    let (ann, ben) = pair();
+    let stolen = ann.node.address();
+    ann.ok(&["send", ben.node.address(), "hello", "--wait", "60"]);
+    ben.ok(&["name", "Ann", stolen]);
+    ben.ok(&["verify", "Ann", "--confirm"]);
+    let statement = ann.ok(&["retire", "--print"]);
+    let files = Dir::new("backup");
+    let [backup, passphrase] = ["ann.backup", "passphrase"].map(|name| files.path().join(name));
+    std::fs::create_dir_all(files.path()).unwrap();
+    std::fs::write(&passphrase, "correct horse battery").unwrap();
+    let [backup, passphrase] = [&backup, &passphrase].map(|path| path.to_str().unwrap());
+    ann.ok(&["backup", backup, "--passphrase-file", passphrase]);
+
+    let new = Person::new("new", &["--seed", &ben.node.peer]);
+    let retire = [
+        "retire",
+        "--backup",
+        backup,
+        "--passphrase-file",
+        passphrase,
+    ];
+    let (code, _, said) = new.dir.run(&retire);
+    assert!(code == 2 && said.contains("It is final"), "{said}");
+    assert_eq!([&ann, &ben, &new].map(|it| it.ok(&["retired"])), [""; 3]);
+
+    new.ok(&[&retire[..], &["--yes"]].concat());
+    wait_for("Ben's proof", || {
+        !new.ok(&["retired"]).contains("has not proven")
+    });
+    assert!(ben.ok(&["retired"]).contains(statement.trim()));
+    wait_for("the mark to go", || ben.ok(&["verify"]).is_empty());
+    for refused in [
+        &["send", "Ann", "hi"][..],
+        &["unblock", "Ann"],
+        &["verify", "Ann", "--confirm"],
+    ] {
+        let (code, _, said) = ben.dir.run(refused);
+        assert!(code == 2 && said.contains("retired"), "{said}");
+    }
+    let (code, ..) = ann
+        .dir
+        .run(&["send", ben.node.address(), "it is me", "--wait", "2"]);
+    assert_eq!(code, 3);
+}
