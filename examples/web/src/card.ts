@@ -32,6 +32,7 @@ function membership({ groups }: Model, id: string): string {
 /** Only a link shows that somebody is there now. Others announce themselves every five minutes. */
 export function presence(model: Model, id: string): string {
   if (isGroup(id)) return membership(model, id);
+  if (model.retired.includes(id)) return "key retired";
   if (model.blocked.includes(id)) return "blocked";
   if (model.status.links.some(({ peer }) => peer === id)) return "online";
   if (model.isOffline) return "you are offline";

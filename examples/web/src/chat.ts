@@ -37,11 +37,19 @@ function invitation(model: Model, group: string, inviter: string): Child[] {
 /** What the user has to know or decide before writing. */
 function hintOf(model: Model): Child[] {
   const { open, openGroup, names } = model;
+  if (model.retired.includes(open)) {
+    const advice = " has retired this key, since it was lost or stolen. Ask them for a new invite, and verify it.";
+    return [paragraph(names.tagOf(open), advice)];
+  }
+  if (openGroup?.retired_admin) {
+    return [paragraph("This group is paused, since its admin ", names.tagOf(openGroup.retired_admin), " is retired.")];
+  }
   if (model.blocked.includes(open)) {
     const unblock = button("Unblock", () => setBlocked(model, open, false));
     return [paragraph("You have blocked ", names.tagOf(open), "."), unblock];
   }
   if (!isGroup(open)) {
+    if (model.retired.includes(model.tom.address)) return [paragraph("Your own key is retired. Make a new identity.")];
     const { hasInvited, last } = model.history.conversations.get(open) ?? {};
     return hasInvited && !last ? [paragraph(names.tagOf(open), " has invited you. Say hello!")] : [];
   }
@@ -91,7 +99,8 @@ export function drawChat(model: Model): void {
   byId("about").textContent = isGroup(open) ? "Members" : "Details";
   const hint = hintOf(model);
   update(byId("hint"), hint.length > 0 ? [[open, el("div", {}, ...hint)]] : []);
-  byId("composer").hidden = isGroup(open) ? model.openGroup?.state !== "member" : model.blocked.includes(open);
+  const isShutOut = model.blocked.includes(open) || model.retired.includes(open);
+  byId("composer").hidden = isGroup(open) ? model.openGroup?.state !== "member" : isShutOut;
   drawEntries(model, transcript);
 }
 

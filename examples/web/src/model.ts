@@ -32,6 +32,7 @@ export class Model {
   groups: api.Group[] = [];
   transfers: api.Transfer[] = [];
   blocked: string[] = [];
+  retired: string[] = [];
   /** Those of the open group. */
   members: api.Member[] = [];
   /** Whether the person in the open conversation gets nothing, since they have lost their hybrid encryption. */
@@ -152,6 +153,7 @@ export class Model {
       tom.files.list(),
       tom.request({ do: "blocked" }),
     ]);
+    await this.#refreshRetired();
     const group = this.openGroup;
     const members = group?.state === "member" ? await tom.group(group.group).members() : [];
     if (group?.group === this.open) this.members = members;
@@ -167,6 +169,12 @@ export class Model {
   /** Fetches a person's key, so that the first message need not wait for it. That message asks again if this fails. */
   prepare(id: string): void {
     if (!isGroup(id)) this.tom.request({ do: "prepare", address: id }).catch(() => {});
+  }
+
+  async #refreshRetired(): Promise<void> {
+    // The node may run in a tab of an earlier release.
+    const all = await this.tom.request({ do: "retirements" }).catch(() => undefined);
+    if (all) this.retired = all.map(({ address }) => address);
   }
 
   async #refreshPin(): Promise<void> {
@@ -188,6 +196,7 @@ export class Model {
       groups,
       transfers,
       blocked,
+      this.retired,
       members,
       [...this.book.people.values()],
     ]);
@@ -226,7 +235,7 @@ export class Model {
     const entries = this.transcript?.entries ?? [];
     const named = new Set([...conversations.map(({ id }) => id), ...entries.flatMap(namedIn)]);
     const others = [...this.peers, ...this.members].map(({ address }) => address);
-    const shown = new Set([...named, ...others, ...this.blocked, ...titles.keys()]);
+    const shown = new Set([...named, ...others, ...this.blocked, ...this.retired, ...titles.keys()]);
     this.names.update(this.peers, titles, shown);
     for (const who of named) this.names.keep(who);
     return shown;

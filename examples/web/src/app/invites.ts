@@ -14,8 +14,18 @@ export function invitesOfHost(): string[] {
 /** For a greeting before there is a node. */
 export const claimedName = (invite: string) => new URLSearchParams(invite.split("?")[1]).get("name");
 
-/** Joins, and returns the address of whoever made the invite. */
+/** Takes the word of a key that it is retired, and returns its address. */
+async function retire(model: Model, statement: string): Promise<string> {
+  const { address } = await model.tom.request({ do: "retire", statement });
+  history.replaceState(history.state, "", location.pathname + location.search);
+  await model.refresh();
+  if (address === model.tom.address) throw new Error("Your own key is retired. Make a new identity.");
+  return address;
+}
+
+/** Joins, and returns the address of whoever made the invite. A statement of retirement may stand in its place. */
 export async function meet(model: Model, invite: string): Promise<string> {
+  if (/tom-retired:/i.test(invite)) return retire(model, invite);
   const { address, name } = await patiently(() => model.tom.request({ do: "join", invite }));
   // Otherwise every reload would open that conversation.
   history.replaceState(history.state, "", location.pathname + location.search);
