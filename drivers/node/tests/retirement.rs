@@ -16,9 +16,14 @@ fn a_new_node_retires_the_key_in_a_backup_at_its_contacts() {
     std::fs::create_dir_all(files.path()).unwrap();
     std::fs::write(&passphrase, "correct horse battery").unwrap();
     let [backup, passphrase] = [&backup, &passphrase].map(|path| path.to_str().unwrap());
+    wait_for("Ann to remember Ben", || {
+        let peers = std::fs::read_to_string(ann.dir.path().join("peers"));
+        peers.is_ok_and(|peers| peers.contains(ben.node.address()))
+    });
     ann.ok(&["backup", backup, "--passphrase-file", passphrase]);
 
-    let new = Person::new("new", &["--seed", &ben.node.peer]);
+    // Only the backup tells it where Ben is.
+    let new = Person::new("new", &[]);
     let retire = [
         "retire",
         "--backup",

@@ -100,16 +100,18 @@ class AcceptInvitationRequest(TypedDict):
 
 GroupState: TypeAlias = Literal["invited"] | Literal["joining"] | Literal["member"] | Literal["left"]
 
-class Group(TypedDict):
-    """A group, or an invitation to one."""
+class _Group(TypedDict):
     group: Hex  # The group's id.
     inviter: Address | None  # The address that invited this node.
     keepers: list[Address]  # The members that will distribute this node's next post: the hub, its shadow and the candidate. A small group has none.
     members: int  # The number of members, as far as this node knows.
     name: str  # The name that the owner gave the group.
     owner: Address  # The address that owns the group. An invitation names the one that created it.
-    retired_admin: Address | None  # A retired key that can still change the members. Meanwhile this node neither posts nor takes posts. If it is the owner's or the founder's, start a new group.
     state: GroupState  # The state of this node's membership.
+
+class Group(_Group, TypedDict, total=False):
+    """A group, or an invitation to one."""
+    retired_admin: Address | None  # A retired key that can still change the members. Meanwhile this node neither posts nor takes posts. If it is the owner's or the founder's, start a new group.
 
 AcceptInvitationAnswer: TypeAlias = Group
 

@@ -147,7 +147,7 @@ fn grants_streams_and_transfers_end_and_no_request_relies_on_the_key() {
         request::Subscribe::new(owned).into(),
         request::SendFile::new(thief, "/out/box".into()).into(),
         request::SetVerified::new(thief, true).into(),
-        request::Join::new(format!("{}@127.0.0.1:1", key(STOLEN))).into(),
+        request::Join::new(format!("tom://{}@127.0.0.1:1", key(STOLEN))).into(),
     ];
     for request in requests {
         net.fails(FRIEND, request, Code::Retired, "retired");

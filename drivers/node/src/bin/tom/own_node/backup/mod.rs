@@ -188,7 +188,7 @@ fn identity_in(files: &Files) -> anyhow::Result<(tom::Address, Zeroizing<String>
     Ok((identity.address(), Zeroizing::new(text.into())))
 }
 
-/// Signs the retirement of a backup's key. Also returns where its contacts were, as `ADDRESS@HOST:PORT`.
+/// Signs the retirement of a backup's key. Also returns where its contacts were, as invites.
 #[cfg(feature = "cli")]
 pub(super) fn sign_retirement(
     args: &BackupArgs,
@@ -210,7 +210,7 @@ pub(super) fn sign_retirement(
     let remembered = tom_engine::Contacts::parse(&text_of("peers")?);
     let peers = remembered.peers().iter();
     let peers = peers.filter(|peer| contacts.contains(&peer.address));
-    Ok((signed, peers.map(ToString::to_string).collect()))
+    Ok((signed, peers.map(|peer| format!("tom://{peer}")).collect()))
 }
 
 pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
