@@ -15,6 +15,7 @@ use super::{Player, Run, kinds_at_start};
 use crate::draw::Stream;
 use crate::load::Loaded;
 use crate::run::QueueKind;
+use crate::scenario::CarrierEntry;
 use crate::scenario::model::Nat;
 use crate::sim::{Error, Event, Fault, Restore, Sim};
 use crate::time::Span;
@@ -138,10 +139,10 @@ impl Theft {
     }
 
     /// The thief may be away with mail waiting for it, and the friend may be away too.
-    fn retire(&mut self) {
+    fn retire(&mut self, may_thief_leave: bool) {
         let (thief, friend) = (self.thief, self.friend);
         let signed = self.sim.ask(thief, r::SignRetirement::new()).unwrap();
-        let is_thief_away = self.draws.below(2) == 0;
+        let is_thief_away = self.draws.below(2) == 0 && may_thief_leave;
         if is_thief_away {
             self.strike([Fault::Stop(thief)]);
             let mail = self.sim.send(friend, thief, &[2; 32]).unwrap();
@@ -213,7 +214,10 @@ fn play(mut run: Run, [thief, friend, teller]: [u32; 3]) -> usize {
     };
     let before = theft.befriend();
     assert!(before > 0, "the thief could not reach the friend anyway");
-    theft.retire();
+    // Without its gateway, a guest hears nothing.
+    let carries_friend = |it: &CarrierEntry| it.nodes.contains(&thief);
+    let is_gateway = !run.plan.has_udp(friend) && run.plan.carriers.iter().any(carries_friend);
+    theft.retire(!is_gateway);
     theft.effects.clear();
     for _ in 0..3 {
         theft.strike_at_random();
