@@ -8,7 +8,7 @@ use crate::services::{Person, pair};
 
 /// Each command cannot do all that it is asked to. They run in this order beside one lone node. `>full` and `>closed`
 /// say where stdout leads.
-const SHORTFALLS: [(&str, i32); 69] = [
+const SHORTFALLS: [(&str, i32); 70] = [
     ("demo >full", 1),
     ("node --listen 127.0.0.1:0 --no-lan", 1),
     ("invite >full", 1),
@@ -35,6 +35,7 @@ const SHORTFALLS: [(&str, i32); 69] = [
         1,
     ),
     ("block nobody", 2),
+    ("invites --cancel nothing", 2),
     ("unblock nobody", 2),
     ("retire tom-retired:cut --yes", 2),
     ("retired nobody", 2),

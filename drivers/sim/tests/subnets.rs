@@ -23,7 +23,8 @@ fn talk(
         for sender in senders.clone() {
             relays.insert(sender, deliver(sim, sender, recipient, b"hello")?);
         }
-        wait(sim, 5)?;
+        // After a longer pause a message takes two ways, and may arrive over either. Spec RNG-42.
+        wait(sim, 2)?;
     }
     Ok(relays)
 }
