@@ -36,6 +36,8 @@ fn a_new_node_retires_the_key_in_a_backup_at_its_contacts() {
     assert_eq!([&ann, &ben, &new].map(|it| it.ok(&["retired"])), [""; 3]);
 
     new.ok(&[&retire[..], &["--yes"]].concat());
+    // It must not be taken for the new node's own key.
+    assert_eq!(new.dir.run(&["retire", "--stop-telling", "--yes"]).0, 2);
     wait_for("Ben's proof", || {
         !new.ok(&["retired"]).contains("has not proven")
     });

@@ -39,6 +39,8 @@ impl Group {
         if self.is_member(&key) {
             return Err(RequestError::input("that address is a member already"));
         }
+        // The newcomer has not heard, and would post to the thief.
+        self.check_no_retired_reader(cx)?;
         // All who are invited may accept.
         let is_new = !self.invited.contains_key(&key);
         let newcomers = self.invited.len() + usize::from(is_new);

@@ -24,7 +24,7 @@ impl Group {
         self.signers().find(|key| cx.contacts().is_retired(key))
     }
 
-    /// Refuses a post that could reach a thief.
+    /// Refuses a post or an invitation that could bring a thief something to read.
     pub(super) fn check_no_retired_reader(&self, cx: &mut dyn Context) -> Result<(), RequestError> {
         // A hub that has not heard would give it a copy.
         let has_hub = self.current.needs_hub(cx);

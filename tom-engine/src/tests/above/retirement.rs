@@ -318,6 +318,19 @@ fn a_group_pauses_until_a_retired_admin_is_removed() {
 }
 
 #[test]
+fn an_heir_invites_nobody_to_a_group_whose_founder_is_retired() {
+    let mut party = Party::new(10..12, &[NEW]);
+    let hand_over = request::SetAdmin::new(party.id.clone(), address(11), true).owner(true);
+    party.net.ok(10, hand_over);
+    party.net.run(5);
+    party.net.ok(11, retire(10, &[]));
+    let invite = request::InviteMember::new(party.id.clone(), address(NEW));
+    party
+        .net
+        .fails(11, invite, Code::Retired, "start a new one");
+}
+
+#[test]
 fn a_group_ends_with_the_key_of_its_founder() {
     let mut party = Party::new(10..12, &[NEW]);
     party.net.ok(11, retire(10, &[]));

@@ -38,10 +38,10 @@ pub(crate) struct RetireArgs {
     /// Only print the statement, to keep on paper for later. Nothing is retired yet
     #[arg(long, conflicts_with_all = ["tell", "stop_telling", "yes"])]
     print: bool,
-    /// Tell this address, name or invite too, until they have proven it
+    /// With a statement or a backup: tell this address, name or invite too, until they have proven it
     #[arg(long, value_name = "WHO")]
     tell: Vec<String>,
-    /// Give up on those who have not proven it
+    /// With a statement or a backup: give up on those who have not proven it
     #[arg(long, conflicts_with = "tell")]
     stop_telling: bool,
     /// Do not ask, although it cannot be undone
@@ -82,14 +82,31 @@ pub(crate) async fn run(common: &Common, args: RetireArgs) -> anyhow::Result<u8>
     }
     let people = Directory::open(&common.dir()?, Vec::new())?;
     if !args.yes {
-        confirm(&people.name_and_address(&address), plan.tell.len())?;
+        let who = if args.statement.is_empty() && args.backup.is_none() {
+            format!("this node's OWN key, {address}")
+        } else {
+            people.name_and_address(&address)
+        };
+        confirm(&who, plan.tell.len())?;
     }
     let host = Host::for_settings(common).await?;
-    let retired = carry_out(&mut host.talk().await?, &plan, args.stop_telling).await;
+    let mut node = host.talk().await?;
+    let outbox = node.call(request::Outbox::new()).await.unwrap_or_default();
+    let recalled = outbox.iter().filter(|it| it.to.0 == plan.statement.key());
+    let recalled = recalled.count();
+    let retired = carry_out(&mut node, &plan, args.stop_telling).await;
+    drop(node);
     let is_running = host.own().is_none();
     host.end().await;
     let retired = retired?;
     common.report(&retired, describe(&retired, &people));
+    if recalled > 0 {
+        let text = format!(
+            "{recalled} message(s) to that key are recalled, but can still reach it: a holder deletes its copy only once \
+             this node runs and reaches that holder"
+        );
+        say::note(json!({ "recalled": recalled }), &text);
+    }
     if !retired.untold.is_empty() {
         let node = if is_running {
             "keep the node running"
@@ -108,6 +125,14 @@ async fn plan(common: &Common, args: &RetireArgs) -> anyhow::Result<Plan> {
         let (signed, peers) = backup::sign_retirement(&file)?;
         (signed.statement, signed.untold, peers)
     } else if args.statement.is_empty() {
+        // On a new node these are meant for the old key, and must not cost the new one.
+        ensure!(
+            args.tell.is_empty() && !args.stop_telling,
+            WrongInput(
+                "say which key: give its statement, as `tom retired` prints it, or --backup FILE"
+                    .into()
+            )
+        );
         let dir = common.dir()?;
         let runs = Connection::find(common).await?.is_some();
         ensure!(
@@ -193,7 +218,7 @@ fn describe(retired: &reply::Retirement, people: &Directory) -> String {
     for peer in &retired.untold {
         lines.push(if retired.declining.contains(peer) {
             format!(
-                "  {} runs release 0.6 or earlier, or does not know that key: ask them to block it",
+                "  {} runs release 0.6 or earlier, or does not know that key: ask them to block it, and to write to it no more",
                 name(peer)
             )
         } else {

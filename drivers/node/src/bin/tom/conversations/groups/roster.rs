@@ -97,7 +97,7 @@ pub(super) async fn list(common: &Common) -> anyhow::Result<u8> {
             )
         } else if let Some(admin) = group.retired_admin {
             let admin = people.full_name(&admin.to_string());
-            format!("paused, since the key of its admin {admin} is retired")
+            format!("shut while the retired key of {admin} can add members")
         } else if group.state == GroupState::Member {
             format!("one of {}", group.members)
         } else {

@@ -164,7 +164,7 @@ fn title(model: &Model<'_>) -> String {
         }
         Some(group) if let Some(admin) = group.retired_admin => {
             let admin = model.people.name(&admin.to_string());
-            format!("{name} · paused: the key of its admin {admin} is retired")
+            format!("{name} · shut while the retired key of {admin} can add members")
         }
         Some(group) if group.state == GroupState::Member => {
             format!("{name} · members: {}", group.members)

@@ -251,8 +251,8 @@ pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> 
         say::note(json!({ "locked": true }), text);
     }
     let missing = if files.contains_key(DECISIONS) {
-        "what you blocked, revoked or closed after this backup is not in it, and an invite that was cancelled since \
-         works again if `tom invites` lists it"
+        "what you blocked, revoked or closed after this backup is not in it, nor is a later retirement, and an invite \
+         that was cancelled since works again if `tom invites` lists it"
     } else {
         "this backup is of release 0.3, and has no blocks, revocations, ports or groups"
     };
