@@ -316,7 +316,8 @@ pub unsafe extern "C" fn tom_send(
             let (to, payload) = (node.addresses.key(text(to)?)?, buffer(data, len)?.as_ref());
             let lifetime = (lifetime > 0).then(|| Span::from_secs(lifetime.into()));
             let message = Outgoing::new(to, payload).lifetime(lifetime);
-            let sent = node.engine.send(instant(now)?, message).map_err(code)?;
+            let sent = node.engine.send_unless_retired(instant(now)?, message);
+            let sent = sent.map_err(code)?.ok_or(TOM_ERR_RETIRED)?;
             if let Ok(id) = place(id.cast::<[u8; TOM_ID_SIZE]>()) {
                 id.write(sent.0);
             }

@@ -58,7 +58,6 @@ pub(crate) const fn code(error: Error) -> c_int {
         Error::BadRecord => TOM_ERR_BAD_RECORD,
         Error::Order => TOM_ERR_ORDER,
         Error::Range => TOM_ERR_RANGE,
-        Error::Retired => TOM_ERR_RETIRED,
     }
 }
 

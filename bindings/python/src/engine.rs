@@ -183,7 +183,8 @@ impl Engine {
         let message = Outgoing::new(parse("address", to)?, &data)
             .lifetime(lifetime.map(millis).transpose()?.map(Span::from_millis))
             .class(class(priority)?);
-        Ok(self.inner.send(instant(now)?, message).map_err(raised)?.0)
+        let sent = self.inner.send_unless_retired(instant(now)?, message);
+        Ok(sent.map_err(raised)?.ok_or_else(retired)?.0)
     }
 
     fn message_id(&self, id: &[u8]) -> PyResult<[u8; 16]> {
@@ -324,12 +325,16 @@ fn socket_addr(tuple: &Bound<'_, PyTuple>) -> PyResult<SocketAddr> {
     Ok(addr)
 }
 
+fn retired() -> PyErr {
+    let why = "that key is retired for good; ask its person for a new invite";
+    RefusedError::new_err((why, "other", Code::Retired.name()))
+}
+
 fn raised(error: Error) -> PyErr {
     let (reason, code) = match error {
         Error::Busy => ("busy", Code::Busy),
         Error::Full => ("full", Code::OutboxFull),
         Error::NoClock => ("no_clock", Code::NoClock),
-        Error::Retired => ("other", Code::Retired),
         Error::Order => ("order", Code::Invalid),
         Error::TooLong | Error::OwnAddress | Error::UnknownId | Error::BadRecord | Error::Range => {
             return invalid(error);

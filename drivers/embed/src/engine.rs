@@ -170,6 +170,20 @@ impl Engine {
         Ok(self.inner.send(checked(now)?, message)?)
     }
 
+    /// Like [`send`](Self::send), but `None` if the recipient's key is retired. [`Error`] cannot grow, so `send` reports
+    /// that as [`Error::Range`].
+    pub fn send_unless_retired(
+        &mut self,
+        now: Instant,
+        message: Outgoing<'_>,
+    ) -> Result<Option<MessageId>, Error> {
+        use tom_core::error::{Misuse, Refusal};
+        match self.inner.send(checked(now)?, message) {
+            Err(Refusal::Misuse(Misuse::Retired)) => Ok(None),
+            sent => Ok(Some(sent?)),
+        }
+    }
+
     /// Starts a [request](tom_engine::api::request) that is given as JSON. Its reply comes from
     /// [`poll_all`](Self::poll_all).
     pub fn call(&mut self, now: Instant, json: &[u8]) -> Result<RequestId, Error> {

@@ -38,9 +38,6 @@ pub enum Error {
     /// A time, a lifetime or the number of addresses is out of range.
     #[error("a time, a lifetime or the number of addresses is out of range")]
     Range,
-    /// The recipient has retired its key.
-    #[error("that key is retired for good; ask its person for a new invite")]
-    Retired,
 }
 
 impl From<Refusal> for Error {
@@ -51,7 +48,6 @@ impl From<Refusal> for Error {
             Refusal::NoClock => Self::NoClock,
             Refusal::Misuse(Misuse::TooLong { .. }) => Self::TooLong,
             Refusal::Misuse(Misuse::ToSelf) => Self::OwnAddress,
-            Refusal::Misuse(Misuse::Retired) => Self::Retired,
             Refusal::Misuse(Misuse::UnknownId) => Self::UnknownId,
             Refusal::Misuse(Misuse::BadRecord) => Self::BadRecord,
             Refusal::Misuse(Misuse::OutOfOrder | Misuse::NotDurable) => Self::Order,
