@@ -80,6 +80,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Passes an input to its concern.
     pub(crate) fn input(&mut self, input: Input<'_>) -> Verdict {
         let aged = self.has_ageing();
+        #[cfg(feature = "open")]
+        if aged {
+            self.doubt_commands_if_halted();
+        }
         let step = match input {
             Input::Tick => self.tick(),
             Input::Link(event) => self.link_event(event),
@@ -95,6 +99,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 }
             },
             Input::Clock { unix, error: _ } => {
+                #[cfg(feature = "open")]
+                self.doubt_commands_if_set_ahead(unix);
                 self.cx.clock.set(self.cx.now, unix);
                 Concerns::on_clock_fed(self);
                 self.clock_moved();

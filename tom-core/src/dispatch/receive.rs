@@ -213,6 +213,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let mut lacks_key = IfHeap::default();
         let decrypted = self.session.decrypt_data::<K, C>(
             self.cx.now,
+            self.cx.clock,
             self.cx.config,
             &self.me,
             bytes,

@@ -24,7 +24,7 @@ pub(super) const fn owns_devices(config: &Settings) -> bool {
 }
 
 /// When the owner's application has written a command, in 32nds of a second. It wraps around, and 0 is unknown. The
-/// lowest bit says that it comes from the owner's records. Spec DEV-28.
+/// lowest bit says that the owner may have been put back since. Spec DEV-28.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Issued(pub(crate) u32);
 
@@ -153,10 +153,11 @@ impl LastCommand {
     }
 
     /// Checks the owner's content with counter `n`, and returns its length as BYTES, and whether it is a command that
-    /// has to be declined. `None`: it is late, or stale in this session.
+    /// has to be declined. `None`: it is late, or stale in this session. It `expires` by this device's own time.
     pub(super) fn take(
         &mut self,
         now: Instant,
+        expires: Instant,
         config: &Settings,
         session: &Session,
         n: u32,
@@ -179,7 +180,9 @@ impl LastCommand {
             return None;
         }
         let is_overtaken = if { self.issued } == Issued::UNKNOWN {
-            issued == issued.restored() && !config.keeps_records()
+            let is_owner_behind =
+                trailer.is_some() && session.created.plus(life) > expires.plus(config.skew);
+            (issued == issued.restored() || is_owner_behind) && !config.keeps_records()
         } else {
             issued != Issued::UNKNOWN && issued.is_before(self.issued)
         };

@@ -192,6 +192,7 @@ impl Sessions<'_> {
     pub(crate) fn decrypt_data<K: Keys, C: Suite>(
         &mut self,
         now: Instant,
+        clock: &crate::clock::Clock,
         config: &Settings,
         me: &Me<'_, K>,
         bytes: &mut [u8],
@@ -254,9 +255,11 @@ impl Sessions<'_> {
         let contact = session.contact;
         let (mut len, mut is_overtaken) = (body.len(), false);
         if self.contacts.is_owner(config, contact) {
+            let expires = clock.when(head.expiry.into()).unwrap_or(now);
+            let last = &mut self.state.last_command;
             // That reason makes the owner begin a new session.
-            (len, is_overtaken) = (self.state.last_command.take(now, config, session, n, body))
-                .ok_or(DropReason::TooOld)?;
+            (len, is_overtaken) =
+                (last.take(now, expires, config, session, n, body)).ok_or(DropReason::TooOld)?;
         }
         if session.shows_reset(n)
             && let Some(device) = self.contacts.get_mut(contact)

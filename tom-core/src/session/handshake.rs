@@ -242,9 +242,10 @@ impl Sessions<'_> {
                     .min_by_key(|(_, session)| (is_chosen(session), session.unacked > 0))
             };
             let evicts = evicts_sessions_in_use(config, self.sessions.capacity());
-            // Without a new session, a device would take no command. Spec DEV-24.
-            let is_for_owner = self.contacts.is_owner(config, at);
-            let any = self.sessions.iter().next().filter(|_| is_for_owner);
+            // Without a new session, a device would take no command. Spec DEV-24, DEV-29.
+            let peer = &self.contacts.get(at)?.key;
+            let is_vital = config.is_owner(peer) || config.is_recovery_key(peer);
+            let any = self.sessions.iter().next().filter(|_| is_vital);
             let idx = spare.or_else(|| evicts.then(cheapest)?).or(any)?.0;
             self.drop_session(idx);
         }

@@ -231,6 +231,7 @@ impl End {
         let config = &Settings::default();
         tables.decrypt_data::<_, Tom1>(
             now,
+            &crate::clock::Clock::default(),
             config,
             &me,
             bytes,

@@ -31,6 +31,22 @@ pub(super) struct Running {
     pub(super) mesh: Option<Box<LargeMesh>>,
 }
 
+/// A running machine, with its memory.
+pub(super) struct Snapshot {
+    running: Option<Running>,
+    disk: Disk,
+    taken: Instant,
+}
+
+/// What the clocks of a machine do when it is put back.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Clocks {
+    BothJump,
+    WallClockIsSet,
+    /// Only its neighbours know the time.
+    NeitherMoves,
+}
+
 pub(super) struct Computer {
     pub(super) keys: &'static SoftKeys,
     pub(super) running: Option<Running>,
@@ -49,6 +65,8 @@ pub(super) struct Computer {
     pub(super) disk: Disk,
     /// Whether its store would notice at the next start that the disk is a copy.
     pub(super) is_copy: bool,
+    /// How far its monotonic clock is behind the world's, in milliseconds.
+    lag: u64,
     number: usize,
     radio: Option<MeshSettings>,
     writes: usize,
@@ -68,6 +86,7 @@ impl Computer {
             starts: 0,
             epoch: EPOCH,
             hostility: Hostility::default(),
+            lag: 0,
             number,
             radio,
             disk: BTreeMap::new(),
@@ -79,6 +98,7 @@ impl Computer {
 
     pub(super) fn start(&mut self, now: Instant, rng: &mut Drbg) {
         self.starts += 1;
+        self.lag = 0;
         let mut setup = Setup::native();
         setup.allocates_on_demand = true;
         setup.settings.copied = std::mem::take(&mut self.is_copy);
@@ -116,6 +136,31 @@ impl Computer {
         self.due = u64::MAX;
     }
 
+    pub(super) const fn instant(&self, world_ms: u64) -> Instant {
+        Instant::from_millis(world_ms - self.lag)
+    }
+
+    pub(super) fn freeze(&mut self, world_ms: u64) -> Snapshot {
+        Snapshot {
+            running: self.running.take(),
+            disk: self.disk.clone(),
+            taken: self.instant(world_ms),
+        }
+    }
+
+    pub(super) fn put_back(&mut self, world_ms: u64, snapshot: Snapshot, clocks: Clocks) {
+        (self.running, self.disk) = (snapshot.running, snapshot.disk);
+        self.due = world_ms;
+        self.lag = match clocks {
+            Clocks::BothJump => 0,
+            Clocks::WallClockIsSet | Clocks::NeitherMoves => world_ms - snapshot.taken.as_millis(),
+        };
+        let now = self.instant(world_ms);
+        if let (Some(running), Clocks::WallClockIsSet) = (&mut self.running, clocks) {
+            running.engine.clock(now, 1_000 * self.epoch + world_ms);
+        }
+    }
+
     /// Does what is due, and returns its packets for UDP and for the air.
     pub(super) fn step(
         &mut self,
@@ -146,7 +191,8 @@ impl Computer {
         let due = deadlines.into_iter().flatten().min();
         self.due = due
             .map_or(u64::MAX, Instant::as_millis)
-            .max(now.as_millis() + 1);
+            .max(now.as_millis() + 1)
+            .saturating_add(self.lag);
         (packets, on_air)
     }
 
@@ -182,7 +228,7 @@ impl Computer {
                 (Output::Event(Event::Message { id, state, .. }), _)
                     if state == MessageState::Delivered.into() =>
                 {
-                    self.proven.entry(id).or_insert(now.as_millis());
+                    self.proven.entry(id).or_insert(now.as_millis() + self.lag);
                 }
                 (Output::Event(Event::Message { id, state, .. }), _)
                     if state == MessageState::Expired.into() =>

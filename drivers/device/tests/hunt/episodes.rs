@@ -3,6 +3,7 @@
 use tom_core::api::{Outgoing, Policy};
 use tom_device::Change;
 
+use super::computer::Clocks;
 use super::firmware::{DEVICE, Model};
 use super::story::{NOWHERE, Story};
 use super::world::{GATEWAYS, OWNER, World};
@@ -196,6 +197,29 @@ fn a_device_without_a_flash_declines_them_after_a_reset() {
         story.calm_down();
         story.judge();
         assert_eq!(story.world.computers[OWNER].expired.len(), 1);
+    }
+}
+
+/// DEV-28.
+#[test]
+fn no_old_command_runs_when_the_owners_machine_is_put_back_with_its_memory() {
+    for clocks in [
+        Clocks::BothJump,
+        Clocks::WallClockIsSet,
+        Clocks::NeitherMoves,
+    ] {
+        for (has_flash, sleeps) in [(false, false), (false, true), (true, true)] {
+            let model = Model {
+                has_flash,
+                ..model(false, sleeps)
+            };
+            let mut story = Story::begin(1, model);
+            story.owner_put_back_with_its_memory(clocks);
+            story.calm_down();
+            story.judge();
+            // With a flash it may still know the command, and prove it again.
+            assert!(has_flash || story.world.computers[OWNER].expired.len() == 1);
+        }
     }
 }
 

@@ -49,6 +49,12 @@ fn a_sensor_whose_memo_has_set_its_clock_back_asks_for_the_time() {
     Story::tell(892);
 }
 
+/// DEV-29.
+#[test]
+fn the_recovery_key_gets_a_new_session_although_all_are_in_use() {
+    Story::tell(456);
+}
+
 /// SLP-9.
 #[test]
 fn copies_from_holders_do_not_keep_commands_out_of_a_mailbox() {

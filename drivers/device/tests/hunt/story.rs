@@ -5,6 +5,7 @@ use tom_core::radio::MeshSettings;
 use tom_core::wire::MessageId;
 use tom_device::{Change, Page};
 
+use super::computer::Clocks;
 use super::firmware::{BROWN_OUT, DEVICE, Model, POISON};
 use super::world::{GATEWAYS, OWNER, STRANGERS, World};
 use crate::common::{HOUR, MINUTE, address};
@@ -106,6 +107,15 @@ impl Story {
             11 => self.forgetful_owner(),
             12 => self.gateway_put_back(),
             13 => match self.commands.len() % 3 {
+                0 if self.world.firmware.model.identity % 2 == 1 => {
+                    let all = [
+                        Clocks::BothJump,
+                        Clocks::WallClockIsSet,
+                        Clocks::NeitherMoves,
+                    ];
+                    let clocks = all[self.below(3) as usize];
+                    self.owner_put_back_with_its_memory(clocks);
+                }
                 0 => self.owner_from_a_snapshot(),
                 1 => self.owner_from_a_copy(),
                 _ => self.owner_with_an_earlier_clock(),

@@ -148,6 +148,7 @@ impl Story {
     /// As the manual says, the page is sent again until the new owner has the device, and then by that owner.
     fn recover(&mut self, page: &Page) {
         let (thief, own) = (self.world.thief().unwrap(), self.world.firmware.stored_page);
+        let earlier_cuts = self.world.firmware.witness().cuts;
         let (has_pages, has_cuts) = (self.below(2) == 0, self.below(2) == 0);
         self.note(&format!("recovery; pages: {has_pages}, cuts: {has_cuts}"));
         self.world.start(RECOVERY);
@@ -174,7 +175,9 @@ impl Story {
             self.world.firmware.cut_power(self.world.now);
         }
         assert!(!self.world.run_until(HOUR, World::has_left_heir));
-        if has_cuts && self.world.firmware.stored_page != *page {
+        // A stranger's page is a command like any other, and its last byte may reset this firmware.
+        let was_cut = self.world.firmware.witness().cuts > earlier_cuts;
+        if was_cut && self.world.firmware.stored_page != *page {
             assert_eq!(self.world.verdict_on_page(HEIR, page), Change::Kept);
         }
         let runs = &self.world.firmware.witness().runs[heard..];

@@ -2,6 +2,7 @@
 
 use tom_core::entropy::Drbg;
 
+use super::computer::Clocks;
 use super::story::{INTERVAL, Story};
 use super::world::{OWNER, World};
 use crate::common::{HOUR, MINUTE};
@@ -81,8 +82,30 @@ impl Story {
         self.world.start(OWNER);
     }
 
-    /// The owner's clock goes back behind its last command. Then it loses its records too, and so looks to the device
-    /// like a machine that is put back with its memory.
+    /// The owner's machine returns to a moment at which a command waited.
+    pub(super) fn owner_put_back_with_its_memory(&mut self, clocks: Clocks) {
+        self.note(&format!(
+            "the owner is put back with its memory: {clocks:?}"
+        ));
+        self.calm_down();
+        self.world.loss_percent = 100;
+        self.command(0, b'.', None);
+        self.commands.last_mut().unwrap().is_in_doubt = true;
+        let snapshot = self.world.computers[OWNER].freeze(self.world.now);
+        self.world.start(OWNER);
+        self.world.loss_percent = 0;
+        self.world.run(INTERVAL);
+        for _ in 0..20 {
+            self.command(0, b'.', None);
+        }
+        self.calm_down();
+        self.world.firmware.cut_power(self.world.now);
+        self.world.computers[OWNER].put_back(self.world.now, snapshot, clocks);
+        // Its time may step again once it has new links.
+        self.world.run(INTERVAL);
+    }
+
+    /// The owner's clock goes back behind its last command. Then it loses its records too.
     pub(super) fn owner_with_an_earlier_clock(&mut self) {
         self.note("the owner's clock goes back");
         self.has_misdated = true;

@@ -141,7 +141,7 @@ impl World {
     }
 
     pub(super) fn submit(&mut self, from: usize, message: Outgoing<'_>) -> MessageId {
-        let now = self.instant();
+        let now = self.computers[from].instant(self.now);
         let engine = &mut self.computers[from].running.as_mut().unwrap().engine;
         let id = engine.send(now, message).unwrap();
         self.step_computer(from);
@@ -150,7 +150,7 @@ impl World {
 
     /// Returns false if it was too late.
     pub(super) fn recall(&mut self, id: MessageId) -> bool {
-        let now = self.instant();
+        let now = self.computers[OWNER].instant(self.now);
         let engine = &mut self.computers[OWNER].running.as_mut().unwrap().engine;
         engine.advance(now);
         let is_recalled = engine.core().recall(now, id).is_ok();
@@ -191,7 +191,6 @@ impl World {
     }
 
     fn deliver(&mut self, packet: Packet) {
-        let now = self.instant();
         match packet {
             Packet::Udp {
                 from,
@@ -204,6 +203,7 @@ impl World {
                 mut bytes,
             } => {
                 if let Some(number) = (0..COMPUTERS).find(|number| socket(*number) == to)
+                    && let now = self.computers[number].instant(self.now)
                     && let Some(running) = &mut self.computers[number].running
                 {
                     let engine = &mut running.engine;
@@ -263,7 +263,8 @@ impl World {
     }
 
     fn step_computer(&mut self, number: usize) {
-        let (now, is_clear, from) = (self.instant(), self.is_clear(), socket(number));
+        let now = self.computers[number].instant(self.now);
+        let (is_clear, from) = (self.is_clear(), socket(number));
         let (packets, on_air) = self.computers[number].step(now, is_clear);
         for (to, bytes) in packets {
             self.launch(DELAY_MS, Packet::Udp { from, to, bytes });

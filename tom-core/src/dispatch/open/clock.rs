@@ -12,7 +12,14 @@ use crate::identity::Keys;
 use crate::neighbour::clocks::{self, Clocks};
 use crate::open::Concerns;
 use crate::open::ring::note_change;
+use crate::session::Issued;
+use crate::time::{Span, UnixTime};
 use crate::wire::Hello;
+
+/// Both clocks count in whole seconds, so they may seem to differ by this much.
+const ROUNDING_SECS: u64 = 2;
+/// A node whose timer is later than this has not been running.
+const LATEST_TICK: Span = Span::from_secs(10);
 
 impl<K: Keys, C: Suite> Inputs<World<'_, K, C>> for Clocks {
     fn on_clock_fed(world: &mut World<'_, K, C>) {
@@ -55,7 +62,42 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Concerns::on_message_accepted(self);
     }
 
+    /// Call it before the driver's time is taken over.
+    pub(crate) fn doubt_commands_if_set_ahead(&mut self, unix: UnixTime) {
+        let own = self.cx.clock.own(self.cx.now);
+        if own.is_some_and(|own| unix.as_secs().saturating_sub(own) > ROUNDING_SECS) {
+            self.doubt_commands();
+        }
+    }
+
+    /// On some machines the monotonic clock jumps too. Call it only while housekeeping has a timer.
+    #[inline]
+    pub(crate) fn doubt_commands_if_halted(&mut self) {
+        if self.cx.now.since(self.cx.own.housekeeping) > LATEST_TICK {
+            self.doubt_commands();
+            // It stays due, but what is written from now on is not in doubt.
+            self.cx.own.housekeeping = self.cx.now;
+        }
+    }
+
+    /// A machine that was put back with its memory sees its time jump ahead, and nothing else. Spec DEV-28.
+    #[cold]
+    fn doubt_commands(&mut self) {
+        let outbox = &mut self.delivery.outbox;
+        let mut next = outbox.oldest();
+        while let Some(idx) = next {
+            next = outbox.after(idx);
+            let issued = outbox.get_mut(idx).and_then(|it| it.issued.get_mut());
+            if let Some(issued) = issued.filter(|it| **it != Issued::UNKNOWN) {
+                *issued = issued.restored();
+            }
+        }
+    }
+
     fn follow_step(&mut self, by: i64) {
+        if by > 0 {
+            self.doubt_commands();
+        }
         let taken_back = if self.cx.config.serves_devices() {
             self.cx.clock.note_step(self.cx.now, by)
         } else {

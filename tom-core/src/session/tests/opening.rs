@@ -272,6 +272,7 @@ fn a_session_message_is_cut_nowhere() {
         let (mut tables, _, me) = b.parts();
         let decrypted = tables.decrypt_data::<_, Tom1>(
             NOW,
+            &crate::clock::Clock::default(),
             &Settings::default(),
             &me,
             &mut cut,
