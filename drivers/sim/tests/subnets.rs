@@ -74,6 +74,19 @@ fn a_subnet_forms_in_a_long_conversation_and_dissolves_after_an_idle_day() -> Re
     Ok(())
 }
 
+#[test]
+fn a_subnet_forms_although_each_message_follows_a_pause() -> Result<(), Error> {
+    let mut sim = network(8, 5)?;
+    let (recipient, senders) = (8, 9..13);
+    let mut relays = BTreeMap::new();
+    for _ in 0..16 {
+        relays = talk(&mut sim, senders.clone(), recipient, 1)?;
+        wait(&mut sim, 30)?;
+    }
+    assert!(joined(&mut sim, relays)?.len() >= 2);
+    Ok(())
+}
+
 const RELAYS: u32 = 20;
 
 /// So many senders talk to one recipient. Returns their first relay, and the relays of the subnets that they join.
