@@ -387,6 +387,16 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         custody.map_or(0, |custody| custody.unconfirmed_holders(id))
     }
 
+    /// At least how many nodes may still hold a recalled message for this recipient. Spec RET-5.
+    #[cfg(feature = "open")]
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unconfirmed_holders_for(&mut self, to: &PublicKey) -> u32 {
+        let mut world = self.world();
+        let custody = world.open.custody();
+        custody.map_or(0, |custody| custody.unconfirmed_holders_for(to.handle()))
+    }
+
     /// Whether a holder of a recalled message cannot say if it has passed that on. Spec CUS-22.
     #[cfg(feature = "open")]
     #[doc(hidden)]

@@ -169,6 +169,17 @@ impl StoreKey {
         matches!(Kind::of(self), Some(kind) if kind.is_decision())
     }
 
+    /// What belongs in a backup of a decision's record. An invite does not, since it may be cancelled later.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn for_backup(self, record: &[u8]) -> &[u8] {
+        if Kind::of(self) == Some(Kind::Tickets) {
+            crate::rendezvous::without_invites(record)
+        } else {
+            record
+        }
+    }
+
     /// Whether an outdated version of the record would let somebody write to a port. Spec DRV-37.
     #[doc(hidden)]
     #[must_use]

@@ -300,6 +300,35 @@ test("the page and `tom verify` show one safety number, and the mark stays with 
   await until(async () => (await marks.count()) === 0);
 });
 
+test("a key whose retirement is told or pasted is shut out, also after a reload", async (t) => {
+  const home = await native(t);
+  const url = await serve(t, PAGE);
+  const ann = await visit(await launch(t), `${url}#${home.invite}`, "Ann");
+  const isShutOut = async () => {
+    await sees(ann, "has retired this key");
+    assert.ok(await ann.locator("#composer").isHidden());
+  };
+  const ben = await bot(t, home.invite, "Ben");
+  const { statement } = await ben.request({ do: "sign_retirement" });
+  await ann.goto(`${url}#${statement}`);
+  await isShutOut();
+
+  await talkTo(ann, "Home");
+  await say(ann, "Before the theft");
+  await home.hears("Before the theft");
+  await ben.request({
+    do: "retire",
+    statement: (await home.tom("retire", "--print")).statement,
+    tell: [await addressOf(ann)],
+  });
+  await isShutOut();
+  await ann.reload();
+  await isShutOut();
+  await inspect(ann, "retired");
+  await assert.rejects(home.tom("send", "--wait", "2", await addressOf(ann), "It is me"));
+  assert.equal(await ann.getByText("It is me").count(), 0);
+});
+
 test("two members with one name look different", async (t) => {
   const home = await native(t);
   const ann = await visit(await launch(t), `${await serve(t, PAGE)}#${home.invite}`, "Ann");

@@ -172,6 +172,7 @@ impl Engine {
 
     /// Like [`send`](Self::send), but `None` if the recipient's key is retired. [`Error`] cannot grow, so `send` reports
     /// that as [`Error::Range`].
+    #[doc(hidden)]
     pub fn send_unless_retired(
         &mut self,
         now: Instant,

@@ -35,8 +35,11 @@ pub enum Error {
     /// The node is not durable, or a record was restored too late.
     #[error("records need a durable node, and are restored first, sorted by key")]
     Order,
-    /// A time, a lifetime or the number of addresses is out of range.
-    #[error("a time, a lifetime or the number of addresses is out of range")]
+    /// A time, a lifetime or the number of addresses is out of range, or the recipient's key is retired. The request
+    /// `submit` has a code of its own for that.
+    #[error(
+        "a time, a lifetime or the number of addresses is out of range, or the recipient's key is retired"
+    )]
     Range,
 }
 

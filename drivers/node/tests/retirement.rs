@@ -8,6 +8,7 @@ fn a_new_node_retires_the_key_in_a_backup_at_its_contacts() {
     let (ann, ben) = pair();
     let stolen = ann.node.address();
     ann.ok(&["send", ben.node.address(), "hello", "--wait", "60"]);
+    ann.ok(&["name", "Benjamin", ben.node.address()]);
     ben.ok(&["name", "Ann", stolen]);
     ben.ok(&["verify", "Ann", "--confirm"]);
     let statement = ann.ok(&["retire", "--print"]);
@@ -43,6 +44,12 @@ fn a_new_node_retires_the_key_in_a_backup_at_its_contacts() {
     });
     assert!(ben.ok(&["retired"]).contains(statement.trim()));
     wait_for("the mark to go", || ben.ok(&["verify"]).is_empty());
+    assert!(
+        ben.ok(&["names"])
+            .starts_with(&format!("Ann {stolen} (retired)\n"))
+    );
+    assert!(ben.ok(&["names", "--json"]).contains(r#""retired":true"#));
+    assert!(new.ok(&["names"]).starts_with("Benjamin "));
     for refused in [
         &["send", "Ann", "hi"][..],
         &["unblock", "Ann"],

@@ -291,8 +291,12 @@ replies! {
         statement: String,
         /// Those who are to be told, and have not proven it yet.
         untold: Vec<Address>,
-        /// Those of `untold` whose node answers but does not take the statement. It runs release 0.3 to 0.6, or does not know the key. Tell them in another way.
+        /// Those of `untold` whose node answers but does not take the statement. It does not know the key, unless it is `outdated`.
         declining: Vec<Address>,
+        /// Those of `declining` whose node runs release 0.3 to 0.6, and cannot understand the statement. Tell them in another way.
+        outdated: Vec<Address>,
+        /// At least how many nodes may still hold this node's mail for that key, and hand it over. It falls to 0 as they confirm the recall.
+        recalling_at: u32,
         /// What this node gives up, in the reply to `retire`: one that stores no decisions forgets the retirement when it stops.
         #[serde(skip_serializing_if = "Option::is_none")]
         given_up: Option<String>,

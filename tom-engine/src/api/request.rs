@@ -182,7 +182,7 @@ requests! {
     [skip] "retire" Retire -> reply::Retirement {
         /// A text with the statement, which begins with `tom-retired:`.
         statement: String,
-        [/** Whom to tell, besides those who are being told. Default: nobody, or for this node's own key everybody that `sign_retirement` lists. */ tell: Vec<Address>],
+        [/** Whom to tell, besides those who are being told. Default: nobody, or when this node's own key is first retired, everybody that `sign_retirement` lists. */ tell: Vec<Address>],
         [/** Whether to give up on those who have not proven it so far. */ stop_telling: bool],
     }
     /// Lists the retired keys that this node has heard of.

@@ -167,6 +167,10 @@ impl Context for Bench {
 
     fn recall_from_retired(&mut self) {}
 
+    fn unconfirmed_holders_for(&mut self, _: &PublicKey) -> u32 {
+        0
+    }
+
     fn note_new_members(&mut self) {}
 
     fn prepare(&mut self, _peer: PublicKey) {}

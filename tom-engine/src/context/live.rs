@@ -345,8 +345,8 @@ impl dyn Context + '_ {
     }
 
     /// Sends an empty frame for the directory, which any node proves and then ignores.
-    pub(crate) fn send_probe(&mut self, to: PublicKey) -> Option<MessageId> {
-        let payload = live_payload(Port::DIRECTORY, PortHeader::QUIET, 0);
+    pub(crate) fn send_probe(&mut self, to: PublicKey, port: Port) -> Option<MessageId> {
+        let payload = live_payload(port, PortHeader::QUIET, 0);
         (self.send_live(to, &payload, Class::Normal, LOOSE_LIFETIME)).ok()?
     }
 

@@ -86,6 +86,8 @@ pub(crate) trait Context {
     fn note_retired(&mut self, statement: Statement);
     /// Recalls the messages to retired keys, and stops dialling them.
     fn recall_from_retired(&mut self);
+    /// At least how many nodes may still hold a recalled message for this peer.
+    fn unconfirmed_holders_for(&mut self, peer: &PublicKey) -> u32;
     /// Keeps the link to this peer from resting.
     fn note_traffic(&mut self, peer: PublicKey);
     /// The same for something that the user sends or fetches. It may make a friend.

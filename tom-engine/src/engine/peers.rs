@@ -114,6 +114,12 @@ impl<K: Keys> Engine<K> {
         self.messenger.contacts.people.book()
     }
 
+    /// The keys whose retirement this node has heard of.
+    #[doc(hidden)]
+    pub fn retired_keys(&self) -> impl Iterator<Item = &PublicKey> {
+        self.messenger.contacts.retired.keys()
+    }
+
     /// Replaces the address book, for a driver that keeps it in a file. From then on it has no records.
     #[doc(hidden)]
     pub fn set_address_book(&mut self, book: AddressBook) {

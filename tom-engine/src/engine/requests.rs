@@ -240,21 +240,12 @@ impl<K: Keys> Engine<K> {
                 Handled::OK
             }
             Request::Ports(_) => Now(Reply::Ports(rooms.ports.list())),
-            // Its record holds the statement.
-            Request::Block(request)
-                if messenger.contacts.retired.contains_key(&request.address.0) =>
-            {
-                Handled::OK
-            }
             Request::Block(request) => {
                 let given_up = Declines::of(messenger).check(Promise::Blocks)?;
                 let peer = request.address.0;
-                rooms.ports.block(&mut messenger.base.outputs, peer)?;
-                messenger
-                    .rendezvous
-                    .cancel_invites_of(&mut messenger.base, &peer);
-                messenger.command_if_hybrid(Command::Unprepare(peer));
-                messenger.base.wake();
+                let retired = messenger.contacts.retired.len();
+                (rooms.ports).block(&mut messenger.base.outputs, peer, retired)?;
+                messenger.on_blocked(peer);
                 if HAS_STREAMS {
                     rooms.drop_peer(messenger, &peer);
                 }
@@ -262,9 +253,9 @@ impl<K: Keys> Engine<K> {
                 Now(Reply::Done(reply::Done { ok: true, given_up }))
             }
             Request::Unblock(request) => {
-                rooms
-                    .ports
-                    .unblock(&mut messenger.base.outputs, request.address.0);
+                let peer = request.address.0;
+                rooms.ports.unblock(&mut messenger.base.outputs, peer);
+                messenger.network.seeker.set_blocked(peer, false);
                 messenger.base.wake();
                 Handled::OK
             }

@@ -8,7 +8,6 @@ use super::Engine;
 use crate::messenger::Proof;
 use crate::pacing::Counted;
 use crate::store_key::{BadRecord, Kind};
-use crate::wire::retirement::Statement;
 use crate::{FileAnswer, FileError, HAS_STREAMS, StoreKey};
 
 impl<K: Keys> Engine<K> {
@@ -84,20 +83,12 @@ impl<K: Keys> Engine<K> {
             }
             Kind::Tickets => messenger.rendezvous.restore(record, messenger.base.now),
             Kind::Pin | Kind::Contact => messenger.restore_contact(kind, record),
-            Kind::Blocked => match HAS_STREAMS.then(|| Statement::parse(record)).flatten() {
-                Some(statement) => {
-                    messenger
-                        .contacts
-                        .retired
-                        .insert(statement.key(), statement);
-                    if statement.key() != messenger.base.address() {
-                        rooms.ports.block_for_good(statement.key());
-                    }
-                    messenger.news.has_restored_retirement = true;
-                    Ok(())
+            Kind::Blocked => {
+                if let Some(peer) = messenger.restore_block(record)? {
+                    rooms.ports.note_blocked(peer);
                 }
-                None => rooms.ports.restore_block(record),
-            },
+                Ok(())
+            }
             Kind::Port => rooms.ports.restore_port(record),
             // A crash has come between its writing and its removal.
             Kind::Barrier => {

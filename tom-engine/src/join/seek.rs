@@ -3,7 +3,7 @@
 //! A node without a link dials everybody it knows. Once it has a link, it dials only missing friends: the people it
 //! has written to or was invited by. Later visits to other peers are in `bridge.rs`.
 
-use alloc::collections::VecDeque;
+use alloc::collections::{BTreeSet, VecDeque};
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -75,6 +75,9 @@ pub(crate) struct Seeker {
     nearby: VecDeque<Peer>,
     /// Those of them that a directory has named, and that may be anywhere.
     listed: Vec<PublicKey>,
+    blocked: BTreeSet<PublicKey>,
+    /// With a rendezvous, the user chooses who learns where this node is.
+    pub(crate) is_hiding: bool,
 }
 
 impl Seeker {
@@ -112,6 +115,8 @@ impl Seeker {
             missing_since: None,
             nearby: VecDeque::new(),
             listed: Vec::new(),
+            blocked: BTreeSet::new(),
+            is_hiding: false,
         };
         match config.contacts {
             Some(contacts) => seeker.restore(contacts, now),
@@ -243,6 +248,19 @@ impl Seeker {
     pub(crate) fn unfriend(&mut self, is_chosen: &dyn Fn(&PublicKey) -> bool, now: Instant) {
         self.circle.unfriend(is_chosen);
         self.gather(now);
+    }
+
+    pub(crate) fn set_blocked(&mut self, peer: PublicKey, is_blocked: bool) {
+        if crate::HAS_RENDEZVOUS && is_blocked {
+            self.blocked.insert(peer);
+        } else if crate::HAS_RENDEZVOUS {
+            self.blocked.remove(&peer);
+        }
+    }
+
+    /// Whether only the user may dial this peer, since a dial shows it this node's address. Spec RDV-6.
+    pub(crate) fn hides_from(&self, peer: &PublicKey) -> bool {
+        crate::HAS_RENDEZVOUS && self.is_hiding && self.blocked.contains(peer)
     }
 
     pub(crate) fn network_changed(&mut self, now: Instant) {

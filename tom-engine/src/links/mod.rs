@@ -329,6 +329,9 @@ impl<K: Keys> Network<K> {
 
     /// Dials a former neighbour once. The core did not ask for this link, so it would never close it.
     fn redial(&mut self, base: &mut Base<K>, peer: PublicKey, addr: SocketAddr) {
+        if self.seeker.hides_from(&peer) {
+            return;
+        }
         self.dial_at(base, peer, [addr].into());
         self.rest.mark_spare(peer, base.now);
     }

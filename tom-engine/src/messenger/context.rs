@@ -125,6 +125,10 @@ impl<K: Keys> Context for Messenger<K> {
         self.recall_all_from_retired();
     }
 
+    fn unconfirmed_holders_for(&mut self, peer: &PublicKey) -> u32 {
+        self.base.node.unconfirmed_holders_for(peer)
+    }
+
     fn note_written_to(&mut self, peer: PublicKey) {
         let takes_only_contacts = self.contacts.is_exclusive();
         self.network

@@ -53,7 +53,8 @@ impl<K: Keys> Messenger<K> {
                     .map(SocketAddr::from)
                     .filter(|addr| network.may_dial(*addr))
                     .collect();
-                if network.seeker.covers(&peer, &safe, base.now) {
+                if network.seeker.covers(&peer, &safe, base.now) || network.seeker.hides_from(&peer)
+                {
                     safe.clear();
                 }
                 network.dial_at(base, peer, safe);

@@ -1,12 +1,15 @@
-//! Nothing goes to a retired key, and none of its proofs counts. Spec RET-5.
+//! What a block means below the rooms. Nothing goes to a retired key, and none of its proofs counts. Spec RET-5.
 
 use tom_core::api::Command;
 use tom_core::error::Refusal;
 use tom_core::identity::{Keys, PublicKey};
 
 use super::Messenger;
+use crate::HAS_STREAMS;
 use crate::api::Id;
 use crate::sorted::SortedSet;
+use crate::store_key::BadRecord;
+use crate::wire::Reader;
 use crate::wire::retirement::Statement;
 
 impl<K: Keys> Messenger<K> {
@@ -24,12 +27,36 @@ impl<K: Keys> Messenger<K> {
         }
     }
 
+    /// Returns the key to shut out. A retirement's record is a block's with the signature behind it.
+    pub(crate) fn restore_block(&mut self, record: &[u8]) -> Result<Option<PublicKey>, BadRecord> {
+        let key = Reader(record).key().ok_or(BadRecord)?;
+        if HAS_STREAMS && let Some(statement) = Statement::parse(record) {
+            self.contacts.retired.insert(key, statement);
+            self.news.has_restored_retirement = true;
+            if key == self.base.address() {
+                return Ok(None);
+            }
+        }
+        self.network.seeker.set_blocked(key, true);
+        Ok(Some(key))
+    }
+
+    /// Stops all that would show a peer where this node is. Spec RDV-6, RDV-20.
+    pub(crate) fn on_blocked(&mut self, peer: PublicKey) {
+        self.rendezvous.cancel_invites_of(&mut self.base, &peer);
+        self.network.seeker.set_blocked(peer, true);
+        self.command_if_hybrid(Command::Unprepare(peer));
+        self.base.wake();
+    }
+
     pub(super) fn on_retired(&mut self, statement: Statement) {
         let key = statement.key();
         self.contacts
             .note_retired(statement, &mut self.base.outputs);
-        self.command_if_hybrid(Command::Unprepare(key));
-        self.distrust(key);
+        if key != self.base.address() {
+            self.on_blocked(key);
+            self.distrust(key);
+        }
     }
 
     pub(super) fn recall_all_from_retired(&mut self) {

@@ -80,8 +80,6 @@ impl OpenPort {
 pub(crate) struct Ports {
     open: SortedMap<Port, OpenPort>,
     blocked: BTreeSet<PublicKey>,
-    /// Retired keys take none of the room for the user's blocks.
-    blocked_for_good: usize,
 }
 
 impl Ports {
@@ -179,12 +177,14 @@ impl Ports {
         self.blocked.contains(peer)
     }
 
+    /// The `retired` keys take none of the room for the user's blocks.
     pub(crate) fn block(
         &mut self,
         outputs: &mut Outputs,
         peer: PublicKey,
+        retired: usize,
     ) -> Result<(), RequestError> {
-        if self.blocked.len() >= MAX_BLOCKED + self.blocked_for_good {
+        if self.blocked.len() >= MAX_BLOCKED + retired {
             return Err(RequestError::coded(
                 Code::Limit,
                 format!(
@@ -197,10 +197,9 @@ impl Ports {
         Ok(())
     }
 
-    /// The caller stores the record, and lets nobody lift the block.
-    pub(crate) fn block_for_good(&mut self, peer: PublicKey) {
+    /// For a block that has its record already.
+    pub(crate) fn note_blocked(&mut self, peer: PublicKey) {
         self.blocked.insert(peer);
-        self.blocked_for_good += 1;
     }
 
     /// Whether a key is blocked, or on the list of a port.
@@ -217,12 +216,6 @@ impl Ports {
 
     pub(crate) fn list_blocked(&self) -> Vec<Address> {
         self.blocked.iter().copied().map(Into::into).collect()
-    }
-
-    pub(crate) fn restore_block(&mut self, record: &[u8]) -> Result<(), BadRecord> {
-        let peer = Reader(record).key().ok_or(BadRecord)?;
-        self.blocked.insert(peer);
-        Ok(())
     }
 }
 

@@ -35,6 +35,7 @@ use punch::Budgets;
 pub(crate) use punch::Path;
 pub use record::Slot;
 use task::Task;
+pub(crate) use tickets::without_invites;
 use tickets::{Tickets, push_bounded};
 use whereabouts::Whereabouts;
 

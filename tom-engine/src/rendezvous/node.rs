@@ -38,6 +38,7 @@ impl Rendezvous {
         }
         self.store(&mut base.outputs);
         network.seeker.ration_dials(self.has_board());
+        network.seeker.is_hiding = self.is_on();
     }
 
     /// Takes a connectivity check that it [expects](Self::expects_check).

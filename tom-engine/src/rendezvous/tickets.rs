@@ -40,6 +40,8 @@ const HELD: u8 = 2;
 const INVITEE_OF_0_6: u8 = 3;
 const INVITEE: u8 = 4;
 const USER: u8 = 5;
+/// Such an entry has its first byte, the ticket and the expiry.
+const ISSUED_LEN: usize = 1 + 32 + 8;
 
 /// A ticket of this node, whose slot it reads.
 #[derive(Debug)]
@@ -188,6 +190,14 @@ pub(super) fn name_of(ticket: &PublicKey) -> TicketName {
 
 pub(super) const fn week_of(time: UnixTime) -> u32 {
     (time.as_secs() / WEEK.as_secs()) as u32
+}
+
+/// The record without the tickets of this node's invites, which come first in it. Spec RDV-20.
+pub(crate) fn without_invites(mut record: &[u8]) -> &[u8] {
+    while let Some(([ISSUED, ..], rest)) = record.split_first_chunk::<ISSUED_LEN>() {
+        record = rest;
+    }
+    record
 }
 
 impl Tickets {

@@ -31,7 +31,12 @@ impl Admission for Doorman<'_> {
     fn admit(&self, message: &Arriving<'_>) -> Admit {
         let port = Port(message.header.port);
         let own = port.own();
-        if message.header.has(PortHeader::LIVE) != own.is_some_and(OwnPort::is_live) {
+        let is_live = message.header.has(PortHeader::LIVE);
+        // Spec RET-9.
+        if is_live && port == Port::REVOCATIONS && message.bytes.is_empty() {
+            return self.admit_frame(message, OwnPort::Directory);
+        }
+        if is_live != own.is_some_and(OwnPort::is_live) {
             return Admit::Closed;
         }
         if let Some(own) = own {

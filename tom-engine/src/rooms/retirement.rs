@@ -47,14 +47,15 @@ impl Rooms {
         if cx.contacts().retired.contains_key(&key) {
             return;
         }
-        // A release that knows no retirements reads this record as a block.
-        cx.store(Kind::Blocked.key(key.as_bytes()), statement.to_bytes());
+        // An earlier release reads this record as a block. Its `unblock` removes another key, and so misses it.
+        let record = statement.to_bytes();
+        cx.store(Kind::Blocked.key(&record), record);
         cx.note_retired(statement);
         cx.emit(Event::Retired {
             address: key.into(),
         });
         if key != cx.address() {
-            self.ports.block_for_good(key);
+            self.ports.note_blocked(key);
             self.shut_out_retired(cx);
             let admins = self.reachable(cx, self.groups.admins_beside(&key), &key);
             let revoking = &mut self.services.revoking;
@@ -100,6 +101,8 @@ impl Rooms {
             statement: Statement::sign(cx.keys()).to_text(),
             untold: everybody.iter().copied().map(Into::into).collect(),
             declining: Vec::new(),
+            outdated: Vec::new(),
+            recalling_at: 0,
             given_up: None,
         }
     }
@@ -114,7 +117,8 @@ impl Rooms {
         })?;
         let key = statement.key();
         let retired = &cx.contacts().retired;
-        if retired.len() >= MAX_RETIRED && !retired.contains_key(&key) {
+        let is_new = !retired.contains_key(&key);
+        if is_new && retired.len() >= MAX_RETIRED {
             return Err(RequestError::coded(
                 Code::Limit,
                 format!("{MAX_RETIRED} keys are retired here; block this one instead"),
@@ -124,27 +128,39 @@ impl Rooms {
         let mut peers: Vec<PublicKey> = request.tell.iter().map(|peer| peer.0).collect();
         if request.stop_telling {
             self.services.revoking.stop_telling(cx, &key);
-        } else if key == cx.address() && peers.is_empty() {
+        } else if is_new && key == cx.address() && peers.is_empty() {
+            // Only once: whoever has heard proves nothing more to this key.
             peers.extend(self.acquaintances(cx).iter());
         }
         let peers = self.reachable(cx, peers, &key);
         (self.services.revoking).add_retirement(cx, statement, &peers, true)?;
-        Ok(self.describe_retirement(&statement))
+        Ok(self.describe_retirement(cx, &statement))
     }
 
-    pub(crate) fn list_retirements(&self, cx: &dyn Context) -> Vec<reply::Retirement> {
-        let all = cx.contacts().retired.values();
-        all.map(|it| self.describe_retirement(it)).collect()
+    pub(crate) fn list_retirements(&self, cx: &mut dyn Context) -> Vec<reply::Retirement> {
+        let all: Vec<Statement> = cx.contacts().retired.values().copied().collect();
+        all.iter()
+            .map(|it| self.describe_retirement(cx, it))
+            .collect()
     }
 
-    fn describe_retirement(&self, statement: &Statement) -> reply::Retirement {
+    fn describe_retirement(
+        &self,
+        cx: &mut dyn Context,
+        statement: &Statement,
+    ) -> reply::Retirement {
         let (key, revoking) = (statement.key(), &self.services.revoking);
-        let declining = revoking.untold(&key).filter(|peer| revoking.declines(peer));
+        let untold_who = |is_chosen: &dyn Fn(&PublicKey) -> bool| {
+            let chosen = revoking.untold(&key).filter(|peer| is_chosen(peer));
+            chosen.copied().map(Into::into).collect()
+        };
         reply::Retirement {
             address: key.into(),
             statement: statement.to_text(),
-            untold: revoking.untold(&key).copied().map(Into::into).collect(),
-            declining: declining.copied().map(Into::into).collect(),
+            untold: untold_who(&|_| true),
+            declining: untold_who(&|peer| revoking.probes.declines(peer)),
+            outdated: untold_who(&|peer| revoking.probes.is_outdated(peer)),
+            recalling_at: cx.unconfirmed_holders_for(&key),
             given_up: None,
         }
     }

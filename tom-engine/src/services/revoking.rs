@@ -23,7 +23,7 @@ use crate::wire::{Hash, Reader};
 const MAX_NOTICES: usize = 4_096;
 /// The same for all retirements. There is room for a full list of contacts and a full address book.
 const MAX_RETIREMENT_NOTICES: usize = 16_384;
-/// The most probes in a round.
+/// The most peers that are probed in a round, with two messages each.
 const MAX_PROBES: usize = 16;
 /// A notice that has found no room, or has left the outbox unnoticed, is sent again within this time.
 const CHECK_EVERY: Span = Span::from_secs(60);
@@ -170,7 +170,7 @@ pub(crate) struct Revoking {
     skew: Span,
     /// The most statements in the outbox. Contacts who are gone for good must not fill it.
     max_statements: usize,
-    probes: Probes,
+    pub(crate) probes: Probes,
     checked_at: Option<Instant>,
     /// Whether the last check has found a subject that has not expired.
     is_waiting: bool,
@@ -209,11 +209,6 @@ impl Revoking {
     pub(crate) fn untold(&self, key: &PublicKey) -> impl Iterator<Item = &PublicKey> {
         let retirement = self.all.get(key.as_bytes()).into_iter();
         retirement.flat_map(|it| it.notices.keys())
-    }
-
-    /// Whether a peer's node runs, and yet proves no retirement.
-    pub(crate) fn declines(&self, peer: &PublicKey) -> bool {
-        self.probes.declines(peer)
     }
 
     /// The notices of all retirements, or of all revocations.
@@ -344,7 +339,7 @@ impl Revoking {
         let untold: SortedSet<PublicKey> = sent.map(|(peer, _)| *peer).collect();
         let mut untold: Vec<PublicKey> = untold.iter().copied().collect();
         rotate(cx, &mut untold);
-        let most = MAX_PROBES.min(self.max_statements.div_ceil(2));
+        let most = MAX_PROBES.min(self.max_statements.div_ceil(4));
         self.probes.run(cx, untold, most);
     }
 

@@ -2,10 +2,12 @@
 
 use tom_core::api::RecordKind;
 use tom_core::config::{CARRIED_BY_ALL, Profile};
+use tom_core::identity::SoftKeys;
 
 use super::*;
 use crate::Setup;
 use crate::api::{Hex, Id, request};
+use crate::wire::retirement::Statement;
 
 const SEED: u8 = 1;
 const ANN: u8 = 101;
@@ -216,6 +218,30 @@ fn any_holder_that_is_off_keeps_a_recall_open_until_it_is_back() {
         net.run(120);
         await_true_confirmation(&mut net, id);
     }
+}
+
+/// RET-5.
+#[test]
+fn a_retirement_counts_the_holder_that_may_still_hand_mail_to_the_thief() {
+    let mut net = town(1, Setup::durable(), Setup::durable());
+    net.send(ANN, BEN, b"a secret");
+    net.run(20);
+    net.stop(SEED);
+    let statement = Statement::sign(&SoftKeys::from_seed([BEN; 32])).to_text();
+    net.call(ANN, request::Retire::new(statement)).unwrap();
+    let unconfirmed = |net: &mut Net| {
+        net.run(120);
+        let Ok(Reply::Retirements(all)) = net.call(ANN, request::Retirements::new()) else {
+            panic!("no list");
+        };
+        (all[0].recalling_at, holders(net))
+    };
+    for _ in 0..2 {
+        assert_eq!(unconfirmed(&mut net), (1, vec![SEED]));
+        start(&mut net, ANN, Setup::durable());
+    }
+    start(&mut net, SEED, Setup::durable());
+    assert_eq!(unconfirmed(&mut net), (0, vec![]));
 }
 
 #[test]

@@ -103,9 +103,11 @@ impl Statement {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::Value;
     use tom_core::identity::SoftKeys;
 
     use super::*;
+    use crate::api::Hex;
 
     fn statement() -> Statement {
         Statement::sign(&SoftKeys::from_seed([1; 32]))
@@ -131,17 +133,22 @@ mod tests {
     }
 
     #[test]
-    fn a_statement_is_found_as_people_paste_and_type_it() {
-        let text = statement().to_text();
-        let (start, end) = text.split_at(60);
-        for pasted in [
-            format!("My laptop is gone: {text}. Sorry"),
-            format!("[{start}…]({text})"),
-            format!("> {start}\r\n> {end}\r\n"),
-            format!("<p>{start}\u{200b}-{end}</p>").to_uppercase(),
-        ] {
-            assert_eq!(Statement::find(&pasted), Some(statement()), "{pasted}");
+    fn the_vectors_for_statements_and_pasted_texts_pass() {
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../spec/retirement.json");
+        let file: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+        let bytes = |field: &Value| Some(field.as_str()?.parse::<Hex>().unwrap().0);
+        let key_of = |found: Option<Statement>| found.map(|it| it.key().as_bytes().to_vec());
+        for case in file["statements"].as_array().unwrap() {
+            let parsed = Statement::parse(&bytes(&case["bytes"]).unwrap());
+            assert_eq!(key_of(parsed), bytes(&case["key"]), "{case}");
+            if let Some(seed) = bytes(&case["seed"]) {
+                let signed = Statement::sign(&SoftKeys::from_seed(seed.try_into().unwrap()));
+                assert!(parsed == Some(signed) && case["text"] == signed.to_text());
+            }
         }
-        assert!(Statement::is_meant(start) && Statement::find(start).is_none());
+        for case in file["texts"].as_array().unwrap() {
+            let found = Statement::find(case["text"].as_str().unwrap());
+            assert_eq!(key_of(found), bytes(&case["key"]), "{case}");
+        }
     }
 }

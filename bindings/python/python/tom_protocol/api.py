@@ -813,11 +813,13 @@ class RetireRequest(_RetireRequest, TypedDict, total=False):
     """Retires a key at this node, for good, and tells others until each has proven it. Nothing goes to that key any
     more, and nothing is taken from it."""
     stop_telling: bool  # Whether to give up on those who have not proven it so far.
-    tell: list[Address]  # Whom to tell, besides those who are being told. Default: nobody, or for this node's own key everybody that `sign_retirement` lists.
+    tell: list[Address]  # Whom to tell, besides those who are being told. Default: nobody, or when this node's own key is first retired, everybody that `sign_retirement` lists.
 
 class _Retirement(TypedDict):
     address: Address  # The retired address.
-    declining: list[Address]  # Those of `untold` whose node answers but does not take the statement. It runs release 0.3 to 0.6, or does not know the key. Tell them in another way.
+    declining: list[Address]  # Those of `untold` whose node answers but does not take the statement. It does not know the key, unless it is `outdated`.
+    outdated: list[Address]  # Those of `declining` whose node runs release 0.3 to 0.6, and cannot understand the statement. Tell them in another way.
+    recalling_at: int  # At least how many nodes may still hold this node's mail for that key, and hand it over. It falls to 0 as they confirm the recall.
     statement: str  # The statement, as a text to print or to paste.
     untold: list[Address]  # Those who are to be told, and have not proven it yet.
 

@@ -11,17 +11,20 @@
 // | `claimed.rs` | how a claimed name is shown, and what it looks like |
 // | `file.rs` | reading the file only if it has changed, and adding a line to it |
 // | `lines.rs` | changing the file, with its comments |
+// | `retired.rs` | the keys that are retired |
 // | `verified.rs` | the addresses whose safety number you have compared |
 
 mod answered;
 mod claimed;
 mod file;
 mod lines;
+mod retired;
 mod unicode;
 mod verified;
 
 pub use claimed::{claimed, is_claimed};
 
+use std::collections::BTreeSet;
 use std::io;
 use std::path::PathBuf;
 
@@ -41,6 +44,7 @@ pub struct Names {
     book: AddressBook,
     /// The latest first.
     answered: Vec<(String, Address)>,
+    retired: BTreeSet<Address>,
     reads: u64,
 }
 
@@ -108,11 +112,14 @@ impl Names {
             }
         }
         let answered = text.lines().filter_map(answered::parse).collect();
-        book.verified = text.lines().filter_map(verified::parse).collect();
+        let retired: BTreeSet<Address> = text.lines().filter_map(retired::parse).collect();
+        let verified = text.lines().filter_map(verified::parse);
+        book.verified = verified.filter(|it| !retired.contains(it)).collect();
         Ok(Self {
             file,
             book,
             answered,
+            retired,
             reads: 0,
         })
     }

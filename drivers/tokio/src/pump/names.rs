@@ -52,22 +52,20 @@ impl NamesFile {
         if self.names.is_some() || self.path.exists() {
             let _each_use_of_a_name_says_why = self.current(engine);
         }
-        self.unverify_retired(engine);
+        let _tried_again_in_a_second = self.mark_retired(engine);
     }
 
-    /// The engine has taken the marks of retired keys from its own book.
-    fn unverify_retired(&mut self, engine: &mut Engine) {
-        let kept = &engine.address_book().verified;
-        let has_more = |names: &&mut Names| names.book().verified.len() > kept.len();
-        let Some(names) = self.names.as_mut().filter(has_more) else {
-            return;
-        };
-        let retired = names.verified().copied().filter(|key| !kept.contains(key));
-        for key in Vec::from_iter(retired) {
-            let _tried_again_in_a_second = names.set_verified(key, false);
+    fn mark_retired(&mut self, engine: &mut Engine) -> Result<(), NameError> {
+        let is_marked = |key: &Address| self.names.as_ref().is_some_and(|it| it.is_retired(key));
+        let unmarked = Vec::from_iter(engine.retired_keys().copied().filter(|key| !is_marked(key)));
+        if unmarked.is_empty() {
+            return Ok(());
         }
+        let names = self.current(engine)?;
+        let marked = unmarked.iter().try_for_each(|key| names.set_retired(*key));
         // Another process may have had its turn just before this one.
         engine.set_address_book(names.book().clone());
+        marked
     }
 
     /// The names as they are now. The engine has them too.
@@ -105,6 +103,11 @@ impl NamesFile {
             Request::RemoveName(remove) => Some(normalise(&mut remove.name)?),
             Request::SetVerified(set) => Some(Entry::Verification(set.address.0)),
             Request::People(_) => None,
+            Request::Retire(_) => {
+                let id = engine.request(now, request)?;
+                self.follow(engine);
+                return Ok(id);
+            }
             _ => return Ok(engine.request(now, request)?),
         };
         let unusable = |why| RequestError::coded(Code::Disk, why);

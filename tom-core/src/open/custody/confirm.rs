@@ -178,8 +178,20 @@ impl Custody<'_> {
     /// How many nodes have yet to confirm the recall of a message. It is at least one until any has been asked, and
     /// wherever this node does not know them all.
     pub(crate) fn unconfirmed_holders(&self, id: MessageId) -> u32 {
-        let of_message = self.withdrawn.filter(|it| it.id == Some(id));
-        let counts = of_message.map(|it| it.unconfirmed.count().max(usize::from(it.rounds == 0)));
+        self.most_unconfirmed(&|it| it.id == Some(id))
+    }
+
+    /// The same for the message to this recipient that has the most. One that cannot confirm counts too.
+    pub(crate) fn unconfirmed_holders_for(&self, dst: Handle) -> u32 {
+        let is_chosen = |it: &Withdrawn| it.id.is_some() && it.dst == dst;
+        let is_unverified =
+            (self.withdrawn).any(|it| is_chosen(it) && it.unconfirmed.is_unverified);
+        self.most_unconfirmed(&is_chosen).max(is_unverified.into())
+    }
+
+    fn most_unconfirmed(&self, is_chosen: &dyn Fn(&Withdrawn) -> bool) -> u32 {
+        let chosen = self.withdrawn.filter(|it| is_chosen(it));
+        let counts = chosen.map(|it| it.unconfirmed.count().max(usize::from(it.rounds == 0)));
         let in_doubt = usize::from(self.state.doubts_until.is_some());
         counts.max().unwrap_or(0).max(in_doubt) as u32
     }

@@ -143,7 +143,10 @@ impl<K: Keys> Network<K> {
     }
 
     pub(crate) fn dial(&mut self, base: &mut Base<K>, peer: Peer, purpose: Purpose) {
-        if self.dialer.attempts.len() >= CAPACITY {
+        let is_search = matches!(purpose, Purpose::Search(_));
+        if self.dialer.attempts.len() >= CAPACITY
+            || is_search && self.seeker.hides_from(&peer.address)
+        {
             self.attempt_ended(base, &peer, purpose, false);
         } else if self.dialer.resolver && peer.is_named() {
             base.outputs.push(Output::Resolve(peer.clone()));

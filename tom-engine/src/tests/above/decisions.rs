@@ -21,9 +21,12 @@ impl Net {
     }
 
     /// What a driver makes of a node's records when it restores a backup.
-    pub(super) fn back_up(&mut self, number: u8) -> Disk {
+    pub(in crate::tests) fn back_up(&mut self, number: u8) -> Disk {
         let mut disk = self.host(number).disk.clone();
         disk.retain(|key, _| key.is_decision());
+        for (key, (_, _, record)) in &mut disk {
+            *record = key.for_backup(record).to_vec();
+        }
         disk.insert(StoreKey::DOUBT, (0, 1, Vec::new()));
         disk
     }

@@ -235,7 +235,7 @@ fn ports_blocks_and_services_stop_at_their_limits() {
         engine
             .rooms
             .ports
-            .block(&mut engine.messenger.base.outputs, pest)
+            .block(&mut engine.messenger.base.outputs, pest, 0)
             .unwrap();
     }
     net.drain();

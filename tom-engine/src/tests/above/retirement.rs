@@ -84,6 +84,18 @@ fn a_retired_key_stays_shut_out_through_a_block_a_restart_and_a_backup() {
 }
 
 #[test]
+fn the_unblock_of_an_earlier_release_does_not_remove_a_retirement() {
+    let mut net = friends();
+    net.ok(FRIEND, request::Block::new(address(STOLEN)));
+    net.ok(FRIEND, retire(STOLEN, &[]));
+    net.stop(FRIEND);
+    let block = Kind::Blocked.key(key(STOLEN).as_bytes());
+    assert!(net.disks.get_mut(&FRIEND).unwrap().remove(&block).is_some());
+    net.start_end(FRIEND);
+    net.assert_shut_out();
+}
+
+#[test]
 fn mail_is_recalled_and_a_late_proof_of_the_thief_counts_for_nothing() {
     for is_retired in [false, true] {
         let mut net = friends();
@@ -111,7 +123,7 @@ fn mail_that_a_crash_has_left_for_a_retired_key_does_not_leave() {
     net.stop(STOLEN);
     net.send(FRIEND, STOLEN, b"a secret");
     net.stop(FRIEND);
-    let record = Kind::Blocked.key(key(STOLEN).as_bytes());
+    let record = Kind::Blocked.key(&statement(STOLEN).to_bytes());
     let disk = net.disks.get_mut(&FRIEND).unwrap();
     disk.insert(record, (0, 1, statement(STOLEN).to_bytes()));
     net.start_end(STOLEN);
@@ -174,6 +186,7 @@ fn a_forged_statement_or_one_about_a_stranger_changes_nothing() {
         [retirement.untold, retirement.declining],
         [[address(FRIEND)]; 2]
     );
+    assert!(retirement.outdated.is_empty());
 
     net.ok(NEW, retire(9, &[]).stop_telling(true));
     assert!(net.untold().is_empty() && net.waits(NEW).len() == 1);
@@ -209,8 +222,10 @@ fn a_node_tells_everybody_of_its_own_key_but_those_whom_it_has_blocked() {
     net.run(5);
     assert!(net.retirements(STOLEN).is_empty() && net.times_told(FRIEND) == 0);
 
-    net.ok(STOLEN, request::Retire::new(signed.statement));
-    net.run(5);
+    for _ in 0..2 {
+        net.ok(STOLEN, request::Retire::new(signed.statement.clone()));
+        net.run(5);
+    }
     assert_eq!([STOLEN, FRIEND].map(|at| net.times_told(at)), [1, 1]);
     assert!(net.retirements(STOLEN)[0].untold.is_empty());
 }
@@ -269,7 +284,13 @@ fn keys_that_others_have_named_get_half_of_the_table() {
     net.run(30);
     let contacts = &net.host(11).engine.messenger.contacts;
     assert!(contacts.is_retired(&key(FRIEND)) && !contacts.is_retired(&key(10)));
+    net.send(11, NEW, b"hello");
     fill(net, MAX_RETIRED);
+    net.ok(10, retire(NEW, &[11]));
+    net.run(30);
+    let retired = &net.host(11).engine.messenger.contacts.retired;
+    assert_eq!(retired.len(), MAX_RETIRED);
+    assert_eq!(net.retirements(10)[0].untold, [address(11)]);
     net.fails(11, retire(10, &[]), Code::Limit, "block this one");
 }
 

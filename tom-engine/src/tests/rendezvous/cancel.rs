@@ -1,8 +1,11 @@
 //! Spec RDV-19, RDV-20. Whether an invite works is judged by a newcomer who uses it.
 
+use tom_core::identity::SoftKeys;
+
 use super::*;
 use crate::api::reply::OpenInvite;
 use crate::store_key::Kind;
+use crate::wire::retirement::Statement;
 
 const ANN: u8 = 1;
 const BEN: u8 = 2;
@@ -106,6 +109,51 @@ fn a_block_cancels_each_invite_that_the_peer_has_used_and_no_other() {
     assert!(homes.works(&unused));
     homes.start(BEN);
     homes.assert_delivers(BEN, ANN);
+}
+
+#[test]
+fn a_retirement_cancels_the_invite_that_the_key_has_used() {
+    let (mut homes, invite) = Homes::with_invite();
+    homes.come_by(EVE, &invite);
+    let statement = Statement::sign(&SoftKeys::from_seed([EVE; 32])).to_text();
+    (homes.net.call(ANN, request::Retire::new(statement))).unwrap();
+    homes.move_on();
+    homes.assert_is_dead(&invite);
+}
+
+#[test]
+fn a_backup_revives_no_invite_and_keeps_its_invitees() {
+    let (mut homes, invite) = Homes::with_invite();
+    homes.come_by(BEN, &invite);
+    let backup = homes.net.back_up(ANN);
+    homes.cancel(&invite).unwrap();
+    homes.sleep(60);
+    homes.net.disks.insert(ANN, backup);
+    homes.start(ANN);
+    homes.assert_is_dead(&invite);
+    homes.start(BEN);
+    homes.assert_delivers(BEN, ANN);
+}
+
+/// RDV-6. Eve stays where Ann has met her.
+#[test]
+fn a_node_that_has_moved_does_not_dial_a_friend_whom_it_has_blocked() {
+    let (mut homes, invite) = Homes::with_invite();
+    homes.come_by(EVE, &invite);
+    homes.assert_delivers(ANN, EVE);
+    homes.run(120);
+    homes.block(EVE);
+    homes.net.stop(ANN);
+    homes.run(120);
+    homes.is_board_silent = true;
+    homes.start(ANN);
+    homes.run(600);
+    assert!(!homes.net.is_linked(EVE, ANN));
+
+    let unblock = request::Unblock::new(key(EVE).into());
+    homes.net.call(ANN, unblock).unwrap();
+    homes.run(600);
+    assert!(homes.net.is_linked(EVE, ANN));
 }
 
 #[test]

@@ -6,6 +6,7 @@ use std::io;
 use std::path::Path;
 
 use tom_core::identity::PublicKey;
+use tom_engine::StoreKey;
 
 use super::super::damage::Damage;
 use super::super::keys::Keys;
@@ -31,7 +32,8 @@ pub fn export_decisions(path: &Path, owner: &PublicKey) -> Result<Vec<u8>, Error
         tracing::warn!("the store {} {}", path.display(), Damage::Decisions);
     }
     let mut bytes = Vec::new();
-    for (key, kept) in &decisions.records {
+    for (key, kept) in &mut decisions.records {
+        kept.bytes = StoreKey(*key).for_backup(&kept.bytes).into();
         write_change(key, Some(kept), &mut bytes);
     }
     Ok(bytes)

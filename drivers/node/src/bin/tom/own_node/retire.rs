@@ -55,6 +55,8 @@ struct Plan {
     tell: Vec<Address>,
     /// Where some of them are.
     invites: Vec<String>,
+    /// What a backup calls them.
+    petnames: Vec<(String, tom::Address)>,
 }
 
 pub(crate) async fn run(common: &Common, args: RetireArgs) -> anyhow::Result<u8> {
@@ -80,34 +82,34 @@ pub(crate) async fn run(common: &Common, args: RetireArgs) -> anyhow::Result<u8>
     if args.stop_telling {
         (plan.tell, plan.invites) = (Vec::new(), Vec::new());
     }
-    let people = Directory::open(&common.dir()?, Vec::new())?;
+    let mut people = Directory::open(&common.dir()?, Vec::new())?;
+    let is_own = args.statement.is_empty() && args.backup.is_none();
     if !args.yes {
-        let who = if args.statement.is_empty() && args.backup.is_none() {
+        let who = if is_own {
             format!("this node's OWN key, {address}")
         } else {
             people.name_and_address(&address)
         };
         confirm(&who, plan.tell.len())?;
     }
+    if is_own {
+        // The node knows them all, and who has heard already.
+        plan.tell.clear();
+    }
     let host = Host::for_settings(common).await?;
     let mut node = host.talk().await?;
-    let outbox = node.call(request::Outbox::new()).await.unwrap_or_default();
-    let recalled = outbox.iter().filter(|it| it.to.0 == plan.statement.key());
-    let recalled = recalled.count();
     let retired = carry_out(&mut node, &plan, args.stop_telling).await;
     drop(node);
     let is_running = host.own().is_none();
     host.end().await;
     let retired = retired?;
+    take_over_names(common, &plan)?;
+    people.reread_petnames()?;
     common.report(&retired, describe(&retired, &people));
-    if recalled > 0 {
-        let text = format!(
-            "{recalled} message(s) to that key are recalled, but can still reach it: a holder deletes its copy only once \
-             this node runs and reaches that holder"
-        );
-        say::note(json!({ "recalled": recalled }), &text);
+    if let Some(given_up) = &retired.given_up {
+        say::note(json!({ "given_up": given_up }), given_up);
     }
-    if !retired.untold.is_empty() {
+    if !retired.untold.is_empty() || retired.recalling_at > 0 {
         let node = if is_running {
             "keep the node running"
         } else {
@@ -119,11 +121,25 @@ pub(crate) async fn run(common: &Common, args: RetireArgs) -> anyhow::Result<u8>
     Ok(DONE)
 }
 
+/// Gives those who are told their names from the backup, unless the name or the person has another here.
+fn take_over_names(common: &Common, plan: &Plan) -> anyhow::Result<()> {
+    let mut names = who::names(&common.dir()?)?;
+    for (name, address) in &plan.petnames {
+        let is_free = names.get(name).is_none() && names.of(address).is_none();
+        if is_free && plan.tell.contains(&(*address).into()) {
+            names.set(name, *address)?;
+        }
+    }
+    Ok(())
+}
+
 async fn plan(common: &Common, args: &RetireArgs) -> anyhow::Result<Plan> {
+    let mut petnames = Vec::new();
     let (text, tell, invites) = if let Some(file) = &args.backup {
         let file = BackupArgs::new(file.clone(), args.passphrase_file.clone());
-        let (signed, peers) = backup::sign_retirement(&file)?;
-        (signed.statement, signed.untold, peers)
+        let found = backup::sign_retirement(&file)?;
+        petnames = found.petnames;
+        (found.signed.statement, found.signed.untold, found.invites)
     } else if args.statement.is_empty() {
         // On a new node these are meant for the old key, and must not cost the new one.
         ensure!(
@@ -173,6 +189,7 @@ async fn plan(common: &Common, args: &RetireArgs) -> anyhow::Result<Plan> {
         statement,
         tell,
         invites,
+        petnames,
     })
 }
 
@@ -198,13 +215,19 @@ async fn carry_out(
     stop_telling: bool,
 ) -> anyhow::Result<Answer<reply::Retirement>> {
     let retire = || request::Retire::new(plan.statement.to_text());
-    let first = retire().stop_telling(stop_telling);
-    let mut retired = node.call_with_json(first).await?;
-    for chunk in plan.tell.chunks(TOLD_AT_ONCE) {
+    let mut chunks = plan.tell.chunks(TOLD_AT_ONCE);
+    let first = retire().tell(chunks.next().unwrap_or_default().into());
+    let mut retired = node
+        .call_with_json(first.stop_telling(stop_telling))
+        .await?;
+    for chunk in chunks {
         retired = node.call_with_json(retire().tell(chunk.into())).await?;
     }
     for invite in &plan.invites {
-        let _relays_may_still_reach_them = node.call(request::Join::new(invite.clone())).await;
+        if let Err(why) = node.call(request::Join::new(invite.clone())).await {
+            let text = format!("{invite} is not dialled, so only relays can tell them: {why:#}");
+            say::note(json!({ "not_dialled": invite }), &text);
+        }
     }
     Ok(retired)
 }
@@ -212,18 +235,27 @@ async fn carry_out(
 fn describe(retired: &reply::Retirement, people: &Directory) -> String {
     let name = |address: &Address| people.name_and_address(&address.to_string());
     let mut lines = vec![
-        format!("{} is retired", name(&retired.address)),
+        format!(
+            "{} is retired",
+            who::without_suffix(&name(&retired.address))
+        ),
         format!("  {}", retired.statement),
     ];
+    if retired.recalling_at > 0 {
+        lines.push(format!(
+            "  your mail to it is recalled, but can still arrive: at least {} of its holders may not have deleted it yet",
+            retired.recalling_at
+        ));
+    }
     for peer in &retired.untold {
-        lines.push(if retired.declining.contains(peer) {
-            format!(
-                "  {} runs release 0.6 or earlier, or does not know that key: ask them to block it, and to write to it no more",
-                name(peer)
-            )
+        let state = if retired.outdated.contains(peer) {
+            "runs release 0.6 or earlier: ask them to block that key, and to write to it no more"
+        } else if retired.declining.contains(peer) {
+            "does not know that key, or has no room for the statement: send them its text"
         } else {
-            format!("  {} has not proven that they have heard", name(peer))
-        });
+            "has not proven that they have heard"
+        };
+        lines.push(format!("  {} {state}", name(peer)));
     }
     lines.join("\n")
 }

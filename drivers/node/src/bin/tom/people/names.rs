@@ -136,13 +136,13 @@ pub(crate) fn names(common: &Common) -> anyhow::Result<u8> {
     let names = who::names(&common.dir()?)?;
     for (name, address) in names.iter() {
         let fields = json!({ "name": name, "address": address.to_string() });
-        let json = who::with_verified(fields, names.is_verified(address));
+        let json = who::with_marks(fields, &names, address);
         common.report(json, listed(&names, name, address));
     }
     for (name, address) in names.answered() {
         if common.json {
             let fields = json!({ "name": name, "address": address.to_string(), "claimed": true });
-            say::line(who::with_verified(fields, names.is_verified(address)));
+            say::line(who::with_marks(fields, &names, address));
         } else {
             say::line(listed(&names, name, address));
             say::aside(format_args!(

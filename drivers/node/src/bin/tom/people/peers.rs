@@ -61,7 +61,7 @@ pub(crate) async fn run(common: &Common, args: &PeersArgs) -> anyhow::Result<u8>
         let called = name + who::verified_suffix(&names, &address);
         let presence = presence(&peer, &status);
         let protection = protection.unwrap_or_default();
-        let json = who::with_verified(peer.json, names.is_verified(&address));
+        let json = who::with_marks(peer.json, &names, &address);
         let text = format!("{called:24} {presence:16} {address}{protection}");
         common.report(json, text);
     }

@@ -116,7 +116,7 @@ async fn decide(common: &Common, who: &Who, is_verified: bool) -> anyhow::Result
     if is_verified {
         crate::shared::encryption::prepare(common, who.address).await;
     }
-    let person = who.in_full().replace(who::VERIFIED, "");
+    let person = who::without_suffix(&who.in_full());
     let json = json!({ "address": who.address.to_string(), "verified": is_verified });
     let is = if is_verified { "is" } else { "is not" };
     common.report(json, format!("{person} {is} verified"));

@@ -77,7 +77,7 @@ impl Model<'_> {
         let all = BTreeSet::from_iter(all.iter().map(|it| it.address.to_string()));
         let before = self.retired.as_ref().unwrap_or(&all);
         let news = all.difference(before).map(|address| {
-            let name = self.people.name(address).replace(who::VERIFIED, "");
+            let name = who::without_suffix(&self.people.name(address));
             format!("{name} has retired their key, since it was lost or stolen")
         });
         let news = Vec::from_iter(news).join("\n");

@@ -188,11 +188,17 @@ fn identity_in(files: &Files) -> anyhow::Result<(tom::Address, Zeroizing<String>
     Ok((identity.address(), Zeroizing::new(text.into())))
 }
 
-/// Signs the retirement of a backup's key. Also returns where its contacts were, as invites.
+/// The retirement of a backup's key, and what that knows of the people to tell.
 #[cfg(feature = "cli")]
-pub(super) fn sign_retirement(
-    args: &BackupArgs,
-) -> anyhow::Result<(tom::api::reply::Retirement, Vec<String>)> {
+pub(super) struct Retiring {
+    pub(super) signed: tom::api::reply::Retirement,
+    /// Where its contacts were.
+    pub(super) invites: Vec<String>,
+    pub(super) petnames: Vec<(String, tom::Address)>,
+}
+
+#[cfg(feature = "cli")]
+pub(super) fn sign_retirement(args: &BackupArgs) -> anyhow::Result<Retiring> {
     let files = unseal(&args.read()?, |salt| {
         args.passphrase(false)?.derive_key(salt)
     })?;
@@ -210,7 +216,15 @@ pub(super) fn sign_retirement(
     let remembered = tom_engine::Contacts::parse(&text_of("peers")?);
     let peers = remembered.peers().iter();
     let peers = peers.filter(|peer| contacts.contains(&peer.address));
-    Ok((signed, peers.map(|peer| format!("tom://{peer}")).collect()))
+    let petname = |line: &str| {
+        let mut words = line.split('#').next()?.split_whitespace();
+        Some((words.next()?.to_owned(), words.next()?.parse().ok()?))
+    };
+    Ok(Retiring {
+        signed,
+        invites: peers.map(|peer| format!("tom://{peer}")).collect(),
+        petnames: names.lines().filter_map(petname).collect(),
+    })
 }
 
 pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
@@ -251,8 +265,8 @@ pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> 
         say::note(json!({ "locked": true }), text);
     }
     let missing = if files.contains_key(DECISIONS) {
-        "what you blocked, revoked or closed after this backup is not in it, nor is a later retirement, and an invite \
-         that was cancelled since works again if `tom invites` lists it"
+        "what you blocked, revoked or closed after this backup is not in it, nor is a later retirement; of earlier invites, only those that \
+         `tom invites` lists still find you through the DHT"
     } else {
         "this backup is of release 0.3, and has no blocks, revocations, ports or groups"
     };

@@ -62,14 +62,19 @@ async fn retirements(node: &mut Connection, names: &Directory) -> Vec<String> {
     let mut lines = Vec::new();
     for retired in all.unwrap_or_default() {
         let address = retired.address.to_string();
-        let name = names.name(&address);
+        let name = crate::shared::people::who::without_suffix(&names.name(&address));
+        if retired.recalling_at > 0 {
+            lines.push(format!(
+                "retired    {name}; holders may still have your mail for it, see `tom retired`"
+            ));
+        }
         match retired.untold.len() {
             0 if !names.is_own(&address) => {}
             0 => lines.push(format!(
                 "retired    {name}; make a new identity in another folder"
             )),
             count => lines.push(format!(
-                "retired    {name}; {count} have not heard, see `tom retired`"
+                "retired    {name}; {count} have not proven that they have heard, see `tom retired`"
             )),
         }
     }

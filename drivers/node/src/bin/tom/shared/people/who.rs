@@ -26,6 +26,8 @@ const MAX_SHOWN_EACH: usize = 4;
 const MAX_SUGGESTED: usize = 3;
 /// What follows the name of a verified address. No petname and no claimed name has brackets.
 pub(crate) const VERIFIED: &str = " (verified)";
+/// What follows that of a retired key instead.
+pub(crate) const RETIRED: &str = " (retired)";
 
 /// A resolved person.
 #[derive(Clone, Debug)]
@@ -64,9 +66,11 @@ fn with_address(name: &str, address: &str) -> String {
     }
 }
 
-/// [`VERIFIED`], or nothing.
+/// [`RETIRED`], [`VERIFIED`], or nothing.
 pub(crate) fn verified_suffix(names: &Names, address: &Address) -> &'static str {
-    if names.is_verified(address) {
+    if names.is_retired(address) {
+        RETIRED
+    } else if names.is_verified(address) {
         VERIFIED
     } else {
         ""
@@ -79,6 +83,19 @@ pub(crate) fn with_verified(mut object: Value, is_verified: bool) -> Value {
         add_fields(&mut object, json!({ "verified": true }));
     }
     object
+}
+
+/// The same, or with the field `retired` if their key is.
+pub(crate) fn with_marks(mut object: Value, names: &Names, address: &Address) -> Value {
+    if names.is_retired(address) {
+        add_fields(&mut object, json!({ "retired": true }));
+    }
+    with_verified(object, names.is_verified(address))
+}
+
+/// A name as it was shown, without what [`verified_suffix`] has added.
+pub(crate) fn without_suffix(name: &str) -> String {
+    name.replace(VERIFIED, "").replace(RETIRED, "")
 }
 
 /// A claimed name with its mark, in a form that every keyboard has and every command takes.
@@ -181,10 +198,10 @@ impl Directory {
         key.is_ok_and(|key| self.names.is_verified(&key))
     }
 
-    /// The node's JSON about somebody, with the field `verified` if they are.
+    /// The node's JSON about somebody, with the field `verified` or `retired` if they are.
     #[cfg(feature = "cli")]
     pub(crate) fn json_about(&self, address: &tom::api::Address, object: &Value) -> Value {
-        with_verified(object.clone(), self.names.is_verified(&address.0))
+        with_marks(object.clone(), &self.names, &address.0)
     }
 
     /// The user's own name or a petname, or else the claimed name with its mark, or else the address. [`VERIFIED`] may

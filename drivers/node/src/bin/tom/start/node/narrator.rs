@@ -100,7 +100,7 @@ fn changes(before: &BTreeSet<Address>, now: &BTreeSet<Address>, people: &Directo
         }
         let name = people.name(&address);
         // The command may be pasted into a shell, and the name is somebody else's text.
-        let plain = name.trim_end_matches(crate::shared::people::who::VERIFIED);
+        let plain = &crate::shared::people::who::without_suffix(&name);
         let is_word = !plain.starts_with('-')
             && plain
                 .chars()
