@@ -32,7 +32,6 @@ type Client struct {
 
 // NewClient runs a client on conn. Closing conn ends the client, and closes its channels.
 func NewClient(self *Identity, conn *net.UDPConn) *Client {
-	// The node takes no more unconfirmed messages than this channel holds, so none is lost.
 	messages := make(chan Message, maxUnconfirmed)
 	homes := make(chan Address, maxUnreadHomes)
 	c := &Client{
@@ -49,7 +48,7 @@ func NewClient(self *Identity, conn *net.UDPConn) *Client {
 		Transmit: func(peer Address, datagram []byte) { links.sendExpectingAnswer(links.peer(peer), datagram) },
 		Dial:     links.connect,
 		Close:    func(peer Address) { links.peer(peer).close() },
-		Deliver:  func(m Message) { trySend(messages, m) },
+		Deliver:  func(m Message) { c.deliver(messages, m) },
 		Settle:   func(id uint64, delivered bool) { trySend(c.outcomes[id], delivered) },
 		Home:     func(peer Address) { trySend(homes, peer) },
 	})
@@ -121,6 +120,20 @@ func (c *Client) Send(ctx context.Context, to Address, body []byte) error {
 // Confirm gives the sender of m its proof. Call it once m is safe.
 func (c *Client) Confirm(m Message) { c.step(func() { c.node.Confirm(m) }) }
 
+// deliver never loses m: the channel holds as many messages as can be unconfirmed, so a full one has stale ones.
+func (c *Client) deliver(messages chan Message, m Message) {
+	if len(messages) == cap(messages) {
+		seen := map[[32]byte]bool{m.Hash: true} // A message can come again after it was forgotten.
+		for _, unread := range drain(messages) {
+			if c.node.inbox.unconfirmed[unread.Hash] != nil && !seen[unread.Hash] {
+				seen[unread.Hash] = true
+				trySend(messages, unread)
+			}
+		}
+	}
+	trySend(messages, m)
+}
+
 // now stands still during a step, so that no timer falls due between two checks.
 func (c *Client) now() time.Time { return c.stepTime }
 
@@ -178,5 +191,17 @@ func trySend[T any](channel chan T, value T) {
 	select {
 	case channel <- value:
 	default:
+	}
+}
+
+func drain[T any](channel chan T) []T {
+	var values []T
+	for {
+		select {
+		case value := <-channel:
+			values = append(values, value)
+		default:
+			return values
+		}
 	}
 }

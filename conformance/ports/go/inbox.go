@@ -3,12 +3,13 @@ package tom
 import "time"
 
 const (
-	maxSeals               = 20000
-	maxSealsPerSender      = maxSeals / 4
-	maxRemembered          = 10000
-	maxUnconfirmed         = 1024
-	maxEnvelopesPerMessage = 64
-	sweepPause             = 30 * time.Second
+	maxSeals                = 20000
+	maxSealsPerSender       = maxSeals / 4
+	maxRemembered           = 10000
+	maxUnconfirmed          = 1024
+	maxUnconfirmedPerSender = maxUnconfirmed / 4
+	maxEnvelopesPerMessage  = 64
+	sweepPause              = 30 * time.Second
 )
 
 // A receipt is what is remembered of an envelope, to answer its copies.
@@ -34,24 +35,29 @@ func newReceipt(l *link, e envelope, opened Opened, c content) *receipt {
 	}
 }
 
+// isExpired reports whether copies of the envelope are dropped by now.
+func (r *receipt) isExpired(now time.Time) bool { return secondsUntil(r.expiry, now) < -clockSkew }
+
 // An inbox remembers envelopes by their ref, and messages by their hash.
 type inbox struct {
-	seals       map[uint64]*receipt // Anybody can replay a SEAL, so none is evicted before it expires.
-	sealCounts  map[Address]int
-	data        recent[uint64, *receipt]
-	unconfirmed map[[32]byte][]*receipt
-	confirmed   recent[[32]byte, bool]
-	decryptions bucket
-	nextSweep   time.Time
+	seals             map[uint64]*receipt // Anybody can replay a SEAL, so none is evicted before it expires.
+	sealCounts        tally
+	data              recent[uint64, *receipt]
+	unconfirmed       map[[32]byte][]*receipt
+	unconfirmedCounts tally
+	confirmed         recent[[32]byte, bool]
+	decryptions       bucket
+	nextSweep         time.Time
 }
 
 func newInbox() inbox {
 	return inbox{
-		seals:       map[uint64]*receipt{},
-		sealCounts:  map[Address]int{},
-		data:        newRecent[uint64, *receipt](maxRemembered),
-		unconfirmed: map[[32]byte][]*receipt{},
-		confirmed:   newRecent[[32]byte, bool](maxRemembered),
+		seals:             map[uint64]*receipt{},
+		sealCounts:        tally{},
+		data:              newRecent[uint64, *receipt](maxRemembered),
+		unconfirmed:       map[[32]byte][]*receipt{},
+		unconfirmedCounts: tally{},
+		confirmed:         newRecent[[32]byte, bool](maxRemembered),
 	}
 }
 
@@ -73,10 +79,7 @@ func (b *inbox) rememberSeal(r *receipt) {
 
 func (b *inbox) forgetSeal(r *receipt) {
 	delete(b.seals, r.ref)
-	b.sealCounts[r.sender]--
-	if b.sealCounts[r.sender] == 0 {
-		delete(b.sealCounts, r.sender)
-	}
+	b.sealCounts.release(r.sender)
 }
 
 func (b *inbox) needsConfirmation(m *Message) bool { return m != nil && !b.confirmed.get(m.Hash) }
@@ -88,7 +91,24 @@ func (b *inbox) hasRoomFor(m *Message) bool {
 	if receipts, ok := b.unconfirmed[m.Hash]; ok {
 		return len(receipts) < maxEnvelopesPerMessage
 	}
-	return len(b.unconfirmed) < maxUnconfirmed
+	return len(b.unconfirmed) < maxUnconfirmed && b.unconfirmedCounts[m.From] < maxUnconfirmedPerSender
+}
+
+func (b *inbox) forgetUnconfirmed(hash [32]byte) {
+	if receipts, ok := b.unconfirmed[hash]; ok {
+		delete(b.unconfirmed, hash)
+		b.unconfirmedCounts.release(receipts[0].sender)
+	}
+}
+
+// expireUnconfirmed frees the room of messages that the application refuses by never confirming them.
+func (b *inbox) expireUnconfirmed(now time.Time) {
+	for hash, receipts := range b.unconfirmed {
+		live := find(receipts, func(r *receipt) bool { return !r.isExpired(now) })
+		if live == nil {
+			b.forgetUnconfirmed(hash)
+		}
+	}
 }
 
 // sweep forgets what has had its time. It pauses between runs, since it walks whole tables.
@@ -98,9 +118,10 @@ func (n *Node) sweep() {
 	}
 	n.inbox.nextSweep = n.now().Add(sweepPause)
 	for _, r := range n.inbox.seals {
-		if secondsUntil(r.expiry, n.now()) < -clockSkew {
+		if r.isExpired(n.now()) {
 			n.inbox.forgetSeal(r)
 		}
 	}
+	n.inbox.expireUnconfirmed(n.now())
 	n.forgetOldSessions()
 }

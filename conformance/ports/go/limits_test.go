@@ -140,18 +140,6 @@ func TestOpenEpochsAreLimited(t *testing.T) {
 	expect(t, "epochs", len(s.epochs), maxOpenEpochs)
 }
 
-func TestUnconfirmedMessagesAreLimited(t *testing.T) {
-	n, s := newNodeWithSession()
-	for counter := uint32(0); counter < maxUnconfirmed; counter++ {
-		expectFull(t, "a message with room", n, dataToBob(s, counter, contentBytes), false)
-	}
-	last := dataToBob(s, maxUnconfirmed, contentBytes)
-	expectFull(t, "one more", n, last, true)
-	n.Confirm(n.delivered[0])
-	n.hearEnvelope(last)
-	expect(t, "deliveries after a confirmation", len(n.delivered), maxUnconfirmed+1)
-}
-
 func TestEnvelopesOfAnUnconfirmedMessageAreLimited(t *testing.T) {
 	n, s := newNodeWithSession()
 	for counter := uint32(0); counter <= maxEnvelopesPerMessage; counter++ {

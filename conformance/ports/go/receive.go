@@ -119,17 +119,19 @@ func (n *Node) take(l *link, r *receipt, m *Message) {
 	isNew := len(n.inbox.unconfirmed[m.Hash]) == 0
 	n.inbox.unconfirmed[m.Hash] = append(n.inbox.unconfirmed[m.Hash], r)
 	if isNew {
+		n.inbox.unconfirmedCounts[m.From]++
 		n.driver.Deliver(*m)
 	}
 }
 
 // Confirm reports that the application has a message safe, which releases the proof.
+// An unconfirmed message is forgotten five minutes after it expires. Confirming it then sends nothing.
 func (n *Node) Confirm(m Message) {
 	receipts, ok := n.inbox.unconfirmed[m.Hash]
 	if !ok {
 		return
 	}
-	delete(n.inbox.unconfirmed, m.Hash)
+	n.inbox.forgetUnconfirmed(m.Hash)
 	n.inbox.confirmed.put(m.Hash, true)
 	for _, r := range receipts {
 		n.acknowledge(r)

@@ -41,6 +41,17 @@ func concat[T any](first, second []T) []T {
 	return append(both, second...)
 }
 
+// A tally counts the entries that each party has in a table.
+type tally map[Address]int
+
+// release drops a party with its last entry, so that the tally is no larger than its table.
+func (t tally) release(party Address) {
+	t[party]--
+	if t[party] == 0 {
+		delete(t, party)
+	}
+}
+
 // A recent is a map that holds the latest size entries, and at most twice as many.
 // Dropping a whole generation at once saves keeping the entries in order.
 type recent[K comparable, V any] struct {
