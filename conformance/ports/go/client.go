@@ -3,7 +3,6 @@
 package tom
 
 import (
-	"context"
 	"errors"
 	"net"
 	"net/netip"
@@ -30,7 +29,7 @@ type Client struct {
 	outcomes  map[uint64]chan bool // for each waiting Send: whether its message was delivered
 }
 
-// NewClient runs a client on conn. Closing conn ends the client, and closes its channels.
+// NewClient runs a client on conn, which it then owns. Closing conn ends the client, as Close does.
 func NewClient(self *Identity, conn *net.UDPConn) *Client {
 	messages := make(chan Message, maxUnconfirmed)
 	homes := make(chan Address, maxUnreadHomes)
@@ -55,15 +54,38 @@ func NewClient(self *Identity, conn *net.UDPConn) *Client {
 	links.node = c.node
 	go func() {
 		c.readUntilClosed()
-		close(c.closed)
 		close(messages)
 		close(homes)
+		close(c.closed)
 	}()
 	return c
 }
 
+// Close closes the socket and the channels, and ends every waiting Send. It may be called again.
+// Confirm what is safe first: afterwards no proof leaves, even for messages that Messages still holds.
+func (c *Client) Close() error {
+	err := c.conn.Close()
+	<-c.closed
+	if errors.Is(err, net.ErrClosed) {
+		return nil
+	}
+	return err
+}
+
+func (c *Client) isClosed() bool {
+	select {
+	case <-c.closed:
+		return true
+	default:
+		return false
+	}
+}
+
 // Join resolves an invite, and dials its nodes whenever no relay is linked. It does not wait for a link.
 func (c *Client) Join(text string) error {
+	if c.isClosed() {
+		return net.ErrClosed
+	}
 	invite, err := ParseInvite(text)
 	if err != nil {
 		return err
@@ -88,36 +110,8 @@ func (c *Client) Members() (invites []string) {
 	return invites
 }
 
-// Send sends a message and waits. It returns nil only once the recipient has proven delivery.
-// If ctx ends first, the message stays under way.
-func (c *Client) Send(ctx context.Context, to Address, body []byte) error {
-	var id uint64
-	var err error
-	outcome := make(chan bool, 1)
-	c.step(func() {
-		id, err = c.node.Send(to, body)
-		if err == nil {
-			c.outcomes[id] = outcome
-		}
-	})
-	if err != nil {
-		return err
-	}
-	defer c.step(func() { delete(c.outcomes, id) })
-	select {
-	case delivered := <-outcome:
-		if !delivered {
-			return ErrExpired
-		}
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-c.closed:
-		return net.ErrClosed
-	}
-}
-
 // Confirm gives the sender of m its proof. Call it once m is safe.
+// Five minutes after m has expired it is too late, and Confirm sends nothing.
 func (c *Client) Confirm(m Message) { c.step(func() { c.node.Confirm(m) }) }
 
 // deliver never loses m: the channel holds as many messages as can be unconfirmed, so a full one has stale ones.

@@ -39,6 +39,16 @@ func doubled(pause, limit time.Duration) time.Duration {
 	return 2 * pause
 }
 
+func clamp(span, shortest, longest time.Duration) time.Duration {
+	if span < shortest {
+		return shortest
+	}
+	if span > longest {
+		return longest
+	}
+	return span
+}
+
 // A rate is the size of a token bucket, and the time in which an empty one fills.
 type rate struct {
 	tokens int

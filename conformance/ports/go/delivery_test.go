@@ -2,8 +2,6 @@ package tom
 
 import (
 	"context"
-	"fmt"
-	"net"
 	"testing"
 	"time"
 )
@@ -38,16 +36,13 @@ func TestOnlyTheRightSecretProvesEvenAfterTheExpiry(t *testing.T) {
 
 // startClient returns a client on loopback that confirms every message.
 func startClient(t *testing.T, self *Identity) (client *Client, invite string) {
-	conn, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
-	expect(t, "listen", err, nil)
-	t.Cleanup(func() { conn.Close() })
-	client = NewClient(self, conn)
+	client, invite = startSilentClient(t, self)
 	go func() {
 		for m := range client.Messages {
 			client.Confirm(m)
 		}
 	}()
-	return client, fmt.Sprintf("tom://%s@%s", self.Address, conn.LocalAddr())
+	return client, invite
 }
 
 func TestTwoClientsThatDialEachOtherExchangeMessages(t *testing.T) {

@@ -78,19 +78,43 @@ func TestUnansweredQuestionsAreLimited(t *testing.T) {
 	expectBounded(t, "questions", &n.search.questions)
 }
 
-func TestFullOutboxRefusesUntilMessagesExpire(t *testing.T) {
-	n := newTestNode(alice, bob)
-	for i := 0; i < maxOutbox; i++ {
-		_, err := n.Send(bob.Address, nil)
-		expect(t, "with room", err, nil)
+// fillOutbox enters one message many times, to save the handshakes.
+func fillOutbox(n *testNode, recipient *Identity, count int) {
+	_, _ = n.Send(recipient.Address, nil)
+	for i := 1; i < count; i++ {
+		same := *n.outbox[len(n.outbox)-1]
+		n.outbox = append(n.outbox, &same)
 	}
+}
+
+func TestFullOutboxOrShareRefusesUntilMessagesExpire(t *testing.T) {
+	n := newTestNode(alice, bob)
+	fillOutbox(n, bob, maxPerRecipient-1)
 	_, err := n.Send(bob.Address, nil)
-	expect(t, "when full", err, ErrBusy)
+	expect(t, "the last of the share", err, nil)
+	_, err = n.Send(bob.Address, nil)
+	expect(t, "one beyond the share", err, ErrBusy)
+	fillOutbox(n, stranger(0), maxOutbox-maxPerRecipient-1)
+	_, err = n.Send(stranger(1).Address, nil)
+	expect(t, "the last of the table", err, nil)
+	_, err = n.Send(stranger(2).Address, nil)
+	expect(t, "one beyond the table", err, ErrBusy)
 	n.Poll()
 	expect(t, "under way", len(filter(n.outbox, func(m *outgoing) bool { return m.lastLink != nil })), maxUnderWay)
 	n.wait(lifetime + clockSkew)
 	_, err = n.Send(bob.Address, nil)
 	expect(t, "after the expiry", err, nil)
+}
+
+func TestSecretsOfAMessageAreLimited(t *testing.T) {
+	n := newTestNode(alice, bob)
+	_, _ = n.Send(bob.Address, nil)
+	m := n.outbox[0]
+	for i := 0; i < maxSecrets+5; i++ {
+		n.seal(m, pack(contentBytes))
+	}
+	expect(t, "secrets", len(m.secrets), maxSecrets)
+	expect(t, "the newest", len(m.secrets[refOf(m.envelope)]), secretSize)
 }
 
 // fillSeals enters receipts directly, since so many handshakes would take half a minute.

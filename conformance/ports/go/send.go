@@ -10,11 +10,15 @@ import (
 const MaxMessage = 1066
 
 const (
-	maxOutbox       = 2048
-	maxUnderWay     = 12 // to one recipient
+	maxOutbox       = 8192
+	maxPerRecipient = maxOutbox / 4
+	maxSecrets      = 512 // of one message
+	maxUnderWay     = 12  // to one recipient
 	attemptsPerSeal = 16
 	directAttempts  = 2
-	lifetime        = 90 * time.Minute
+	lifetime        = 90 * time.Minute // of a message without a deadline
+	shortestLife    = time.Second
+	longestLife     = maxLifetime - clockSkew
 	lateProofSpan   = 24 * time.Hour
 	firstWait       = 800 * time.Millisecond
 	longestWait     = 12 * time.Minute
@@ -38,7 +42,8 @@ type outgoing struct {
 	expired bool
 
 	envelope []byte
-	secrets  map[uint64][]byte // by ref; the lifetime bounds their number
+	secrets  map[uint64][]byte // by ref
+	refs     []uint64          // the keys of secrets, oldest first
 	attempt  int
 	turn     int // counts through the links
 	lastLink *link
@@ -48,6 +53,11 @@ type outgoing struct {
 
 // Send queues a message, and returns the id under which the driver learns its fate.
 func (n *Node) Send(to Address, body []byte) (uint64, error) {
+	return n.sendFor(lifetime, to, body)
+}
+
+// sendFor queues a message that expires after life, or as near to that as the protocol allows.
+func (n *Node) sendFor(life time.Duration, to Address, body []byte) (uint64, error) {
 	if to == n.self.Address || !to.Valid() {
 		return 0, ErrRecipient
 	}
@@ -58,14 +68,23 @@ func (n *Node) Send(to Address, body []byte) (uint64, error) {
 		// A new message is worth more than the chance of a late proof.
 		n.outbox = filter(n.outbox, func(m *outgoing) bool { return !m.expired })
 	}
-	if len(n.outbox) >= maxOutbox {
+	waiting := filter(n.outbox, func(m *outgoing) bool { return m.to == to && !m.expired })
+	if len(n.outbox) >= maxOutbox || len(waiting) >= maxPerRecipient {
 		return 0, ErrBusy
 	}
-	m := &outgoing{to: to, body: pack(body), expiry: n.after(lifetime), secrets: map[uint64][]byte{}}
+	life = clamp(life, shortestLife, longestLife)
+	m := &outgoing{to: to, body: pack(body), expiry: n.after(life), secrets: map[uint64][]byte{}}
 	n.seal(m, pack(contentBytes|contentWantsAck, body))
 	m.id = refOf(m.envelope)
 	n.outbox = append(n.outbox, m)
 	return m.id, nil
+}
+
+// cancel forgets a message. It reports whether a copy has left, which nothing can call back.
+func (n *Node) cancel(id uint64) (hasLeft bool) {
+	cancelled := find(n.outbox, func(m *outgoing) bool { return m.id == id })
+	n.outbox = without(n.outbox, cancelled)
+	return cancelled == nil || cancelled.lastLink != nil
 }
 
 // seal gives m a new envelope.
@@ -75,6 +94,12 @@ func (n *Node) seal(m *outgoing, content []byte) {
 	m.envelope = raw
 	m.secrets[refOf(raw)] = secret
 	m.attempt = 0
+	// A link that keeps changing causes a copy every second, and so a new secret every 16.
+	m.refs = append(m.refs, refOf(raw))
+	if len(m.refs) > maxSecrets {
+		delete(m.secrets, m.refs[0])
+		m.refs = m.refs[1:]
+	}
 }
 
 func (n *Node) expireMessages() {
