@@ -101,6 +101,10 @@ fn silence(probe: &mut Probe<'_>) -> Result<()> {
 fn idle_initiator(probe: &mut Probe<'_>) -> Result<()> {
     let init = probe.wear_out()?;
     probe.accept(&init)?;
+    // A device may take the new session for a new link, and would repeat its HELLO all the time.
+    probe.greet(LONG_FRAMES)?;
     fall_silent(probe, &[])?;
-    probe.wait_for("DATA", 25 * SECOND, |it| it.latest().next().map(drop))
+    probe.wait_for("empty DATA", 25 * SECOND, |it| {
+        (it.empties() > 0).then_some(())
+    })
 }
