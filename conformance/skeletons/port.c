@@ -67,7 +67,7 @@ int main(void) {
     if (is(line, "do", "hello")) {
       /* Claim "client", "sensor" or "member" once reset and step work. Only then do the dialogues and networks run. */
       printf("{\"id\":%ld,\"name\":\"my port\",\"version\":\"0.1\",\"language\":\"C\","
-             "\"spec\":\"0.2\",\"profiles\":[]}\n", id);
+             "\"spec\":\"0.3\",\"profiles\":[]}\n", id);
     } else if (is(line, "do", "inspect")) {
       inspect(id, line);
     } else {

@@ -43,7 +43,7 @@ var functions = map[string]func(object) (object, error){
 
 func hello(object) (object, error) {
 	// Claim "client", "sensor" or "member" once reset and step work. Only then do the dialogues and networks run.
-	return object{"name": "my port", "version": "0.1", "language": "Go", "spec": "0.2", "profiles": []string{}}, nil
+	return object{"name": "my port", "version": "0.1", "language": "Go", "spec": "0.3", "profiles": []string{}}, nil
 }
 
 func inspect(ask object) (object, error) {

@@ -44,7 +44,7 @@ FUNCTIONS = {
 
 def hello(ask: Fields) -> Fields:
     # Claim "client", "sensor" or "member" once reset and step work. Only then do the dialogues and networks run.
-    return {"name": "my port", "version": "0.1", "language": "Python", "spec": "0.2", "profiles": []}
+    return {"name": "my port", "version": "0.1", "language": "Python", "spec": "0.3", "profiles": []}
 
 
 def inspect(ask: Fields) -> Fields:

@@ -33,7 +33,7 @@ const functions: Record<string, (ask: Fields) => Fields> = {
 
 const requests: Record<string, (ask: Fields) => Fields> = {
   // Claim "client", "sensor" or "member" once reset and step work. Only then do the dialogues and networks run.
-  hello: () => ({ name: "my port", version: "0.1", language: "TypeScript", spec: "0.2", profiles: [] }),
+  hello: () => ({ name: "my port", version: "0.1", language: "TypeScript", spec: "0.3", profiles: [] }),
   inspect: (ask) => ({ is: (functions[ask.what] ?? todo)(ask) }),
   reset: todo, // profile seed now unix config -> pk
   step: todo, // now in -> verdict out wake

@@ -8,7 +8,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-pub(crate) use v2::{Asked, ProfileV2};
+pub(crate) use v2::{Asked, ProfileV2, Version};
 
 /// The version of the profiles and add-ons in this module's public types.
 pub const VERSION: &str = "0.1";

@@ -15,7 +15,7 @@ use crate::cases::{Case, File, Group, request, story};
 use crate::files::stem;
 use crate::judge::{Diff, Status, judge};
 use crate::process::{Fault, Process};
-use crate::profile::{Addon, Asked, Extension, Profile, Selection, Wanted};
+use crate::profile::{Addon, Asked, Extension, Profile, Selection, Version, Wanted};
 use crate::transcript::{self, Seat as _, Transcript};
 pub(crate) use tally::{Support, Tally};
 
@@ -86,6 +86,11 @@ pub struct Hello {
 }
 
 impl Hello {
+    /// The version of the profiles that it claims. Any older claim counts as 0.2.
+    pub(crate) fn claimed_version(&self) -> Version {
+        Version::named(&self.book).unwrap_or(Version::V0_2)
+    }
+
     /// The names that are asked for, and that it does not claim.
     pub(crate) fn unclaimed(&self, asked: &Asked) -> Vec<&'static str> {
         let is_claimed = |name: &str| match name.parse() {
@@ -153,6 +158,12 @@ impl Results {
     pub fn count(&self, status: Status) -> usize {
         let same = self.cases.iter().filter(|case| case.status == status);
         same.count()
+    }
+
+    /// Whether it has a node whose link no case has tested.
+    pub(crate) fn lacks_link_test(&self) -> bool {
+        let has_node = self.profile.parse().is_ok_and(|it: Asked| it.has_node());
+        has_node && !self.cases.iter().any(|it| it.case.starts_with("device:"))
     }
 
     /// Nothing failed, and no list of failures is wrong. The run may still be incomplete, which its reports say.

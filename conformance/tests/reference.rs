@@ -85,7 +85,7 @@ fn a_new_port_runs_and_fails_nothing() {
     let ran = suite(&["run", "--port", &port, "--profile", "client"]);
     let told = String::from_utf8_lossy(&ran.stdout).into_owned();
     assert!(ran.status.success(), "{told}");
-    assert!(told.contains("client@0.2: incomplete"), "{told}");
+    assert!(told.contains("client@0.3: incomplete"), "{told}");
     assert!(
         told.contains("| address | ") && !told.contains("| address | 0 "),
         "{told}"

@@ -267,6 +267,44 @@ fn version_0_2_takes_any_refusal_and_has_no_add_ons() {
     }
 }
 
+#[test]
+fn a_port_gets_the_dialogues_of_the_version_that_it_claims() {
+    let only = ["--only=malformed-ack"];
+    let older = edited(r#"s/"spec":"0.3"/"spec":"0.2"/"#);
+    for (port, asked, ran, count) in [
+        (&reference(), "client", "client@0.3", 1),
+        (&reference(), "client@0.2", "client@0.2", 0),
+        (&older, "client", "client@0.2", 0),
+    ] {
+        let run = Run::new(port, asked, &only);
+        assert_eq!(run.results()["profile"], ran);
+        assert_eq!(run.cases_with("PASS").len(), count, "{}", run.said);
+    }
+    let run = Run::new(&older, "client@0.3", &only);
+    assert_eq!(run.cases_with("PASS").len(), 1, "{}", run.said);
+    run.assert_incomplete("the port does not claim version 0.3");
+}
+
+#[test]
+fn each_report_says_if_the_link_was_not_tested() {
+    let run = Run::new(&reference(), "client", &["--only=malformed-ack"]);
+    assert_eq!(run.results()["linkUntested"], true);
+    assert!(run.file("badge.json").contains("link not tested"));
+    for name in ["results.md", "results.xml", "results.html"] {
+        assert!(run.file(name).contains("link was not tested"), "{name}");
+    }
+}
+
+#[test]
+fn a_node_that_makes_no_link_is_red() {
+    let flags = ["--only=device:responder/", "--node=echo {invite} {listen}"];
+    let run = Run::new(&reference(), "client", &flags);
+    assert_eq!(run.code, Some(1), "{}", run.said);
+    assert_eq!(run.cases_with("FAIL"), ["device:responder/handshake"]);
+    assert!(run.said.contains("printed no address"), "{}", run.said);
+    assert_eq!(run.results()["linkUntested"], false);
+}
+
 /// Runs one dialogue of the profile `member`. Returns the run and that case's outcome.
 fn one_dialogue(port: &str, name: &str) -> (Run, Value) {
     let folder = tempfile::tempdir().unwrap();
@@ -381,6 +419,7 @@ fn only_selects_an_area_and_the_badge_counts_what_it_leaves_out() {
             .unwrap()
             .split_once(" of ")
             .unwrap();
+        let total = total.strip_suffix(", link not tested").unwrap();
         total.parse::<usize>().unwrap()
     };
     let area = Run::new(&reference(), "client", &["--only=openData"]);
@@ -393,7 +432,7 @@ fn only_selects_an_area_and_the_badge_counts_what_it_leaves_out() {
     assert!(total(&area) > passed);
 
     let nothing = Run::new(&reference(), "client", &["--only=soak"]);
-    nothing.assert_incomplete("--only matches no case or area of client@0.2");
+    nothing.assert_incomplete("--only matches no case or area of client@0.3");
     assert_eq!(nothing.code, Some(0));
     assert_eq!(total(&nothing), total(&area));
 }

@@ -6,12 +6,16 @@
 //! | `dialogue` | that node and a few scripted peers |
 //! | `network` | that node among real ones, in the simulator |
 
-/// A table of cases: each function, with the rules that it checks.
+/// A table of cases: each function, with the rules that it checks. Newer ones name their version.
 macro_rules! cases {
-    ($area:literal, $needs:literal; $($script:ident: $rules:literal,)+) => {
+    ($area:literal, $needs:literal; $($table:tt)+) => {
+        cases! { $area, $needs, since V0_2; $($table)+ }
+    };
+    ($area:literal, $needs:literal, since $since:ident; $($script:ident: $rules:literal,)+) => {
         &[$($crate::behaviour::Case {
             area: $area,
             needs: $needs,
+            since: $crate::profile::Version::$since,
             function: stringify!($script),
             rules: $rules,
             script: $script,
@@ -31,7 +35,7 @@ use crate::book;
 use crate::judge::{Diff, Status};
 use crate::output::remark;
 use crate::process::Process;
-use crate::profile::Asked;
+use crate::profile::{Asked, Version};
 use crate::run::{Outcome, Support, Tally, now};
 use dialogue::Dialogue;
 use network::Network;
@@ -41,6 +45,8 @@ const SECOND: u64 = 1_000;
 const MINUTE: u64 = 60 * SECOND;
 const HOUR: u64 = 60 * MINUTE;
 const DAY: u64 = 24 * HOUR;
+/// The area of the dialogues that need thousands of envelopes, and so take seconds.
+const FLOOD: &str = "flood";
 
 /// What surrounds the node in a case.
 trait Setting: Sized + 'static {
@@ -55,6 +61,8 @@ struct Case<S> {
     area: &'static str,
     /// The profiles that it belongs to, separated by spaces. One of version 0.1 may have add-ons.
     needs: &'static str,
+    /// A port that claims an older version does not get it.
+    since: Version,
     function: &'static str,
     rules: &'static str,
     script: fn(&mut S) -> Result<()>,
@@ -66,10 +74,13 @@ impl<S> Case<S> {
     }
 
     /// What it needs of a port, if it is among the cases that are asked for.
-    fn needs_within(&self, asked: &Asked) -> Option<Asked> {
+    fn needs_within(&self, tally: &Tally<'_>) -> Option<Asked> {
+        if self.since > tally.version() {
+            return None;
+        }
         let all = self.needs.split_whitespace();
         all.map(|it| it.parse().expect("each case names profiles"))
-            .find(|needs| asked.includes(needs))
+            .find(|needs| tally.asked.includes(needs))
     }
 
     fn rules(&self) -> Vec<String> {
@@ -188,24 +199,35 @@ pub(crate) fn citations(name: &str) -> Option<(&'static str, Vec<String>)> {
 }
 
 pub(crate) fn run_dialogues(tally: &mut Tally<'_>, seed: u64) {
-    run::<Dialogue>(tally, seed);
+    run(all::<Dialogue>().filter(|it| it.area != FLOOD), tally, seed);
 }
 
-pub(crate) fn run_networks(tally: &mut Tally<'_>, seed: u64) {
-    run::<Network>(tally, seed);
+fn floods() -> impl Iterator<Item = &'static Case<Dialogue>> {
+    all::<Dialogue>().filter(|it| it.area == FLOOD)
 }
 
-pub(crate) fn count_networks(asked: &Asked) -> usize {
-    let needs = all::<Network>().filter_map(|case| case.needs_within(asked));
-    needs.count()
+/// Runs the floods and the networks.
+pub(crate) fn run_long_cases(tally: &mut Tally<'_>, seed: u64) {
+    run(floods(), tally, seed);
+    run(all::<Network>(), tally, seed);
 }
 
-fn run<S: Setting>(tally: &mut Tally<'_>, seed: u64) {
+pub(crate) fn count_long_cases(tally: &Tally<'_>) -> usize {
+    let floods = floods().filter_map(|case| case.needs_within(tally));
+    let networks = all::<Network>().filter_map(|case| case.needs_within(tally));
+    floods.count() + networks.count()
+}
+
+fn run<S: Setting>(
+    cases: impl Iterator<Item = &'static Case<S>>,
+    tally: &mut Tally<'_>,
+    seed: u64,
+) {
     let (plan, asked) = (tally.plan, tally.asked);
     let mut process = None;
-    for case in all::<S>() {
+    for case in cases {
         let name = case.name();
-        let Some(needs) = case.needs_within(asked) else {
+        let Some(needs) = case.needs_within(tally) else {
             continue;
         };
         let area = format!("behaviour, {}", case.area);

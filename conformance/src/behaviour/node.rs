@@ -155,7 +155,11 @@ impl Node {
             let list = self.entropy.entry(name).or_default();
             list.resize_with(count, || self.rng.hex(len));
         }
-        json!(self.entropy)
+        // Only a port of version 0.1 gets it, and copying it would be most of a step's work.
+        match self.v2() {
+            Some(_) => Value::Null,
+            None => json!(self.entropy),
+        }
     }
 
     /// Feeds an input and all its feedback. Returns the reply to the input itself.

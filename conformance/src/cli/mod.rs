@@ -10,6 +10,7 @@ mod explain;
 mod generate;
 #[cfg(not(feature = "generators"))]
 mod left_out;
+mod link;
 mod missing;
 #[cfg(feature = "generators")]
 mod musts;

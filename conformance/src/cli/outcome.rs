@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 
+use super::link::{self, RealNode};
 use super::progress::Progress;
 use super::{Loaded, Sources};
 use crate::behaviour;
@@ -18,15 +19,17 @@ use crate::transcript::timeline;
 pub(super) struct Scope<'a> {
     pub(super) asked: &'a Asked,
     pub(super) seed: u64,
-    /// Whether the networks and soak tests run.
+    /// Whether the floods, networks and soak tests run.
     pub(super) soaks: bool,
+    /// The node whose link is tested at the end.
+    pub(super) node: Option<&'a RealNode>,
 }
 
 /// The vectors and transcripts of the version that is asked for.
 pub(super) fn load(sources: &Sources, asked: &Asked) -> Result<Loaded> {
     match asked {
         Asked::V1(_) => sources.load(),
-        Asked::V2(profile) => Ok((vectors_v2::of(*profile, &sources.vectors()?)?, Vec::new())),
+        Asked::V2(profile, _) => Ok((vectors_v2::of(*profile, &sources.vectors()?)?, Vec::new())),
     }
 }
 
@@ -45,11 +48,14 @@ pub(super) fn play(
     })?;
     behaviour::run_dialogues(&mut tally, scope.seed);
     if scope.soaks {
-        behaviour::run_networks(&mut tally, scope.seed);
+        behaviour::run_long_cases(&mut tally, scope.seed);
         soak::run(&mut tally, scope.seed);
     } else {
-        let count = behaviour::count_networks(scope.asked) + soak::count(scope.asked);
+        let count = behaviour::count_long_cases(&tally) + soak::count(scope.asked);
         tally.leave_out("no-soak", count);
+    }
+    if let Some(node) = scope.node {
+        link::test(&mut tally, node);
     }
     Ok(tally.finish())
 }

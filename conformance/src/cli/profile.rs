@@ -5,8 +5,8 @@ use crate::profile::{Asked, Profile, Selection};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct ProfileOption {
-    /// The profile to ask for: `sensor`, `client` or `member`. For older ports, one of version 0.1, as in
-    /// `relay+stream`; without this option, its `codec`
+    /// The profile to ask for: `sensor`, `client` or `member`, in the version that the port claims, or as in
+    /// `client@0.2`. For older ports, one of version 0.1, as in `relay+stream`; without this option, its `codec`
     #[arg(long)]
     profile: Option<Asked>,
 }

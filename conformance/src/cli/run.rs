@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
+use super::link::NodeOptions;
 use super::missing::missing_cases;
 use super::outcome::{Scope, failures, load, play};
 use super::profile::ProfileOption;
@@ -33,6 +34,8 @@ pub(super) struct Args {
     #[command(flatten)]
     profile: ProfileOption,
     #[command(flatten)]
+    node: NodeOptions,
+    #[command(flatten)]
     sources: super::Sources,
     /// Only cases with this in their name or comment, or of this area
     #[arg(long)]
@@ -55,7 +58,7 @@ pub(super) struct Args {
     /// Decides the keys, messages and losses of dialogues, networks and soak tests
     #[arg(long, default_value_t = 0)]
     seed: u64,
-    /// Leave out the networks and soak tests, which take most of the time
+    /// Leave out the floods, networks and soak tests, which take most of the time
     #[arg(long)]
     no_soak: bool,
     /// Exit with 1 also if the run is incomplete
@@ -85,10 +88,12 @@ pub(super) fn run(args: &Args) -> Result<u8> {
         first: args.fail_fast,
         only: args.only.as_deref(),
     };
+    let node = args.node.chosen();
     let scope = Scope {
         asked: &asked,
         seed: args.seed,
         soaks: !args.no_soak,
+        node: node.as_ref(),
     };
     let mut results = match play(&plan, &scope, &loaded) {
         Ok(results) => results,

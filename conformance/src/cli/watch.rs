@@ -70,6 +70,7 @@ fn once(args: &Args, loaded: &Loaded, before: Option<usize>) -> Option<usize> {
         asked: &asked,
         seed: 0,
         soaks: false,
+        node: None,
     };
     let results = match play(&plan, &scope, loaded) {
         Ok(results) => results,

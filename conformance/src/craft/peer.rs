@@ -69,6 +69,12 @@ impl Peer {
         Ok(keys.sign(&cat![label, self.key()?, message]).0)
     }
 
+    /// This peer's record, with no field but the one that says that it routes over the ring.
+    pub(crate) fn record(&self, unix: u32) -> Result<Vec<u8>> {
+        let rest = cat![unix.to_le_bytes(), [0], 2_u16.to_le_bytes(), [5, 0]];
+        Ok(cat![self.key()?, rest, self.sign(b"tom-beat", &rest)?])
+    }
+
     /// This peer's claim. Its state is one byte, repeated.
     pub(crate) fn claim(&self, day: u16, version: u32, state: u8) -> Result<Vec<u8>> {
         let head = cat![day.to_le_bytes(), version.to_le_bytes(), [state; 32]];

@@ -8,7 +8,7 @@ use super::session::Session;
 use crate::craft::{Peer, cat};
 
 pub(super) const INIT: u8 = 0xA1;
-const LINK_RESP: u8 = 0xA2;
+pub(super) const LINK_RESP: u8 = 0xA2;
 pub(super) const COOKIE: u8 = 0xA4;
 pub(super) const INIT2: u8 = 0xA5;
 pub(super) const INIT_LEN: usize = 117;

@@ -1,13 +1,32 @@
-//! The profiles of version 0.2, and what a run asks for in either version. Spec: conformance, "Profiles".
+//! The profiles of versions 0.2 and 0.3, and what a run asks for in any version. Spec: conformance, "Profiles".
 
 use std::fmt;
 use std::str::FromStr;
 
 use super::{Profile, Selection, Wanted};
 
-const VERSION: &str = "0.2";
+/// Both versions have the same profiles and requests. The later one has more dialogues.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Version {
+    V0_2,
+    V0_3,
+}
 
-/// A profile of version 0.2. None includes another.
+impl Version {
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::V0_2 => "0.2",
+            Self::V0_3 => "0.3",
+        }
+    }
+
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        let all = [Self::V0_2, Self::V0_3];
+        all.into_iter().find(|it| it.name() == name)
+    }
+}
+
+/// A profile of version 0.2 or 0.3. None includes another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ProfileV2 {
     Sensor,
@@ -35,14 +54,22 @@ impl ProfileV2 {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Asked {
     V1(Selection),
-    V2(ProfileV2),
+    /// Without a version, that which the port claims.
+    V2(ProfileV2, Option<Version>),
 }
 
 impl Asked {
     pub(crate) const fn v2(&self) -> Option<ProfileV2> {
         match self {
             Self::V1(_) => None,
-            Self::V2(profile) => Some(*profile),
+            Self::V2(profile, _) => Some(*profile),
+        }
+    }
+
+    pub(crate) const fn version(&self) -> Option<Version> {
+        match self {
+            Self::V1(_) => None,
+            Self::V2(_, version) => *version,
         }
     }
 
@@ -50,7 +77,7 @@ impl Asked {
     pub(crate) fn wanted(&self) -> Wanted {
         match self {
             Self::V1(selection) => selection.wanted.clone(),
-            Self::V2(_) => Profile::Codec.into(),
+            Self::V2(..) => Profile::Codec.into(),
         }
     }
 
@@ -58,20 +85,20 @@ impl Asked {
     pub(crate) fn names(&self) -> Vec<&'static str> {
         match self {
             Self::V1(selection) => selection.names(),
-            Self::V2(profile) => vec![profile.name()],
+            Self::V2(profile, _) => vec![profile.name()],
         }
     }
 
     pub(crate) fn has_node(&self) -> bool {
         match self {
             Self::V1(selection) => selection.wanted.profile > Profile::Codec,
-            Self::V2(_) => true,
+            Self::V2(..) => true,
         }
     }
 
     pub(crate) fn includes(&self, needs: &Self) -> bool {
         let (Self::V1(asked), Self::V1(needs)) = (self, needs) else {
-            return self == needs;
+            return self.v2() == needs.v2();
         };
         needs.wanted.profile <= asked.wanted.profile
             && needs.wanted.addons.is_subset(&asked.wanted.addons)
@@ -83,7 +110,8 @@ impl fmt::Display for Asked {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::V1(selection) => selection.fmt(f),
-            Self::V2(profile) => write!(f, "{}@{VERSION}", profile.name()),
+            Self::V2(profile, None) => f.write_str(profile.name()),
+            Self::V2(profile, Some(version)) => write!(f, "{}@{}", profile.name(), version.name()),
         }
     }
 }
@@ -95,13 +123,14 @@ impl FromStr for Asked {
         let (names, version) = text.split_once('@').unzip();
         let names = names.unwrap_or(text);
         let first = names.split('+').next().unwrap_or_default();
-        let choice = format!("version {VERSION} has sensor, client and member, and no add-ons");
+        let choice = "versions 0.2 and 0.3 have sensor, client and member, and no add-ons";
+        let known = version.and_then(Version::named);
         match ProfileV2::named(first) {
-            Some(profile) if names == first && version.is_none_or(|it| it == VERSION) => {
-                Ok(Self::V2(profile))
+            Some(profile) if names == first && (version.is_none() || known.is_some()) => {
+                Ok(Self::V2(profile, known))
             }
-            Some(_) => Err(choice),
-            None if version == Some(VERSION) => Err(choice),
+            Some(_) => Err(choice.to_owned()),
+            None if known.is_some() => Err(choice.to_owned()),
             None => text
                 .parse()
                 .map(Self::V1)

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use super::{Grade, Verdict};
+use super::{Grade, LINK_UNTESTED, Verdict};
 use crate::judge::Status;
 use crate::run::Results;
 
@@ -11,6 +11,13 @@ use crate::run::Results;
 pub fn junit(results: &Results) -> String {
     let mut out = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n");
     out.push_str(&verdict_suite(&Verdict::of(results)));
+    if results.lacks_link_test() {
+        let _ = writeln!(
+            out,
+            "<testsuite name=\"device\" tests=\"1\" failures=\"0\" skipped=\"1\">\n\
+             <testcase classname=\"device\" name=\"link\"><skipped message=\"{LINK_UNTESTED}\"/></testcase>\n</testsuite>"
+        );
+    }
     for (area, row) in super::by_area(results) {
         let count = |of: &[Status]| of.iter().filter_map(|it| row.get(it)).sum::<usize>();
         let class = xml(area);

@@ -26,6 +26,10 @@ pub(crate) use text::failures_with;
 pub use text::{failures, markdown};
 pub(crate) use verdict::{Grade, Verdict};
 
+/// What a report says if only the conformance port was tested.
+const LINK_UNTESTED: &str = "The link was not tested, so this node may be unable to reach any other. \
+    For the whole verdict, add `--node` or `--device`.";
+
 /// How the cases of one area came out.
 pub(crate) type Row = BTreeMap<Status, usize>;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use super::junit::xml;
-use super::{Grade, Verdict, by_area};
+use super::{Grade, LINK_UNTESTED, Verdict, by_area};
 use crate::judge::Status;
 use crate::run::Results;
 
@@ -32,10 +32,7 @@ pub fn page(all: &[Results]) -> String {
         );
     }
     out.push_str("</tr>\n<tr><td>verdict</td>");
-    out.extend(
-        all.iter()
-            .map(|results| verdict_cell(&Verdict::of(results))),
-    );
+    out.extend(all.iter().map(verdict_cell));
     out.push_str("</tr>\n");
     let areas: BTreeSet<&str> = all
         .iter()
@@ -68,17 +65,16 @@ pub fn page(all: &[Results]) -> String {
     out
 }
 
-fn verdict_cell(verdict: &Verdict) -> String {
+fn verdict_cell(results: &Results) -> String {
+    let verdict = Verdict::of(results);
     let shade = match verdict.grade {
         Grade::Green => Status::Pass,
         Grade::Incomplete => Status::NonStrict,
         Grade::Red => Status::Fail,
     };
-    let reasons: String = verdict
-        .reasons
-        .iter()
-        .map(|it| format!("<br>{}", xml(it)))
-        .collect();
+    let remark = results.lacks_link_test().then_some(LINK_UNTESTED);
+    let lines = verdict.reasons.iter().map(String::as_str).chain(remark);
+    let reasons: String = lines.map(|it| format!("<br>{}", xml(it))).collect();
     format!(
         "<td class=\"{}\"><b>{}</b>{reasons}</td>",
         shade.word(),

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use super::{Verdict, by_area};
+use super::{LINK_UNTESTED, Verdict, by_area};
 use crate::judge::{Diff, Status};
 use crate::run::{Outcome, Results};
 
@@ -31,6 +31,9 @@ pub fn markdown(results: &Results) -> String {
     );
     if !verdict.reasons.is_empty() {
         let _ = writeln!(out, "{}", verdict.list());
+    }
+    if results.lacks_link_test() {
+        let _ = writeln!(out, "{LINK_UNTESTED}\n");
     }
     let used: Vec<Status> = Status::ALL
         .into_iter()

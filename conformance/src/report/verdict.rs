@@ -74,6 +74,14 @@ fn shortfalls(results: &Results, asked: &Asked) -> Vec<String> {
     let unclaimed = results.port.unclaimed(asked).into_iter();
     let mut missing =
         Vec::from_iter(unclaimed.map(|name| format!("the port does not claim `{name}`")));
+    if let Some(version) = asked.version()
+        && version > results.port.claimed_version()
+    {
+        missing.push(format!(
+            "the port does not claim version {}",
+            version.name()
+        ));
+    }
     let has_any = |fits: fn(&Outcome) -> bool| results.cases.iter().any(fits);
     if results.cases.is_empty() {
         missing.push("no case has run".to_owned());

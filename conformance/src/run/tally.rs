@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use super::{Hello, Outcome, Plan, Results, now};
 use crate::judge::{Diff, Status};
-use crate::profile::Asked;
+use crate::profile::{Asked, Version};
 
 /// The area of the outcomes that are no cases. Each says in its comment what was left out.
 const LEFT_OUT: &str = "left out";
@@ -98,6 +98,19 @@ impl<'a> Tally<'a> {
         }
     }
 
+    /// The newest version whose dialogues run.
+    pub(crate) fn version(&self) -> Version {
+        self.asked.version().unwrap_or(self.port.claimed_version())
+    }
+
+    /// What was asked for, with its version.
+    fn profile(&self) -> String {
+        match self.asked.v2() {
+            Some(profile) => Asked::V2(profile, Some(self.version())).to_string(),
+            None => self.asked.to_string(),
+        }
+    }
+
     pub(super) fn cases(&self) -> &[Outcome] {
         &self.cases
     }
@@ -155,7 +168,7 @@ impl<'a> Tally<'a> {
 
     pub(crate) fn finish(mut self) -> Results {
         if self.plan.only.is_some() && self.cases.is_empty() {
-            let comment = format!("--only matches no case or area of {}", self.asked);
+            let comment = format!("--only matches no case or area of {}", self.profile());
             self.cases.push(Outcome::left_out("no-match", comment));
         }
         for (flag, count) in &self.left_out {
@@ -173,7 +186,7 @@ impl<'a> Tally<'a> {
         let took = now().duration_since(self.begun);
         Results {
             suite: tom_engine::RELEASE.to_owned(),
-            profile: self.asked.to_string(),
+            profile: self.profile(),
             port: self.port,
             took_ms: u64::try_from(took.as_millis()).unwrap_or(u64::MAX),
             cases: self.cases,

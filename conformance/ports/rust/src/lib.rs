@@ -117,7 +117,7 @@ impl Port {
                 "name": "tom-core",
                 "version": env!("CARGO_PKG_VERSION"),
                 "language": "Rust",
-                "spec": "0.2",
+                "spec": "0.3",
                 "profiles": profiles(),
             })),
             "inspect" if ask.text("what")? == "node" => Ok(json!({ "is": self.seat()?.tables() })),

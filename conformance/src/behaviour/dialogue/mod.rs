@@ -7,6 +7,9 @@ mod custody;
 mod flow;
 mod grants;
 mod hybrid;
+mod layout;
+mod lies;
+mod malformed;
 mod member;
 mod neighbours;
 mod open;
@@ -18,6 +21,7 @@ mod receiving;
 mod relays;
 mod sending;
 mod stream_frames;
+mod tables;
 mod timeline;
 
 use std::collections::VecDeque;
@@ -62,6 +66,8 @@ pub(super) struct Dialogue {
     peers: Vec<ScriptedPeer>,
     /// What the peers answer by themselves: when it arrives, and the input.
     answers: VecDeque<(u64, Value)>,
+    /// Each `dial` of the node. All of them fail.
+    dials: Vec<Value>,
     last_link: u32,
     /// Whether new links count as dialled by the node.
     is_dialling: bool,
@@ -91,10 +97,19 @@ impl Setting for Dialogue {
         hybrid::CUSTODY_CASES,
         flow::CASES,
         order::CASES,
+        order::SENDERS_CASES,
         ports::CASES,
         provider::CASES,
         caller::CASES,
         grants::CASES,
+        malformed::CASES,
+        malformed::RING_CASES,
+        lies::CASES,
+        lies::CLIENT_CASES,
+        lies::MEMBER_CASES,
+        tables::CASES,
+        tables::FLOOD_CASES,
+        tables::CLIENT_FLOOD_CASES,
     ];
     const SPEC_REF: &str = "conformance.md#dialogues";
 
@@ -103,6 +118,7 @@ impl Setting for Dialogue {
             node,
             peers: Vec::new(),
             answers: VecDeque::new(),
+            dials: Vec::new(),
             last_link: 0,
             is_dialling: false,
             relays: None,
@@ -215,6 +231,7 @@ impl Dialogue {
         let arrival = self.node.now + ROUND_TRIP;
         while let Some(output) = self.node.for_links.pop_front() {
             if output["is"] == "dial" {
+                self.dials.push(output.clone());
                 self.answers
                     .push_back((arrival, json!({ "is": "dialFailed", "pk": output["pk"] })));
             }

@@ -4,7 +4,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::flow::{start, start_in_session};
-use super::{ANN, ASKS, BYTES, Dialogue, MOMENT, ORIG, bytes, pad};
+use super::{ANN, ASKS, BEN, BYTES, Dialogue, MOMENT, ORIG, bytes, pad};
 use crate::behaviour::{Case, MINUTE, SECOND, check, require};
 use crate::craft::*;
 
@@ -15,6 +15,10 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "order", "full+flow-node me
     repeated_id_with_another_content_is_delivered: "HRD-7",
     volatile_recipient_reports_a_gap: "DLV-15 ORD-7",
     gap_notice_brings_a_repeat: "FLW-7 ORD-8",
+};
+
+pub(super) const SENDERS_CASES: &[Case<Dialogue>] = cases! { "order", "full+flow-node member", since V0_3;
+    each_sender_has_its_own_order: "ORD-3 ORD-4 ORD-6",
 };
 
 /// The last byte of an id that follows another.
@@ -33,8 +37,12 @@ pub(super) fn id_after(id: &[u8], places: u64) -> Vec<u8> {
 
 /// Ann sends the message at this place of a run. Its payload is the place.
 fn follow(d: &mut Dialogue, first: &Sealed, place: u8) -> Result<Sealed> {
+    follow_from(d, ANN, first, place)
+}
+
+fn follow_from(d: &mut Dialogue, peer: usize, first: &Sealed, place: u8) -> Result<Sealed> {
     d.tell(
-        ANN,
+        peer,
         &cat![
             [ASKS | ORIG | BYTES],
             id_after(&first.reference, place.into()),
@@ -112,6 +120,52 @@ fn recipient_waits_for_a_gap(d: &mut Dialogue) -> Result<()> {
         "ORD-6",
         d.node.delivery(&[1])["late"] == false,
         "no mark on a message in its place",
+    )
+}
+
+fn each_sender_has_its_own_order(d: &mut Dialogue) -> Result<()> {
+    let expect = |d: &Dialogue, rule, peer: usize, places: &[u8], expected| {
+        let all = d.node.outputs("deliver");
+        let own = Vec::from_iter(all.filter(|it| it["from"] == d.peers[peer].identity.pk));
+        let payloads = own.iter().flat_map(|it| unhex(&it["payload"])).flatten();
+        check(rule, Vec::from_iter(payloads) == places, expected)?;
+        let is_in_place = own.iter().all(|it| it["late"] != true);
+        check(
+            "ORD-6",
+            is_in_place,
+            "no mark because of another sender's messages",
+        )
+    };
+    start_in_session(d)?;
+    d.shake_hands(BEN)?;
+    let of_ann = d.tell(ANN, &bytes(&[0]))?;
+    follow(d, &of_ann, 2)?;
+    let of_ben = d.tell(BEN, &bytes(&[0]))?;
+    expect(
+        d,
+        "ORD-4",
+        ANN,
+        &[0],
+        "another sender's new run to release nothing",
+    )?;
+    follow_from(d, BEN, &of_ben, 1)?;
+    expect(d, "ORD-3", BEN, &[0, 1], "no wait for another sender's gap")?;
+    // Ben uses the very id that Ann's gap lacks.
+    follow_from(d, BEN, &of_ann, 1)?;
+    expect(
+        d,
+        "ORD-3",
+        ANN,
+        &[0],
+        "another sender's message to fill no gap",
+    )?;
+    follow(d, &of_ann, 1)?;
+    expect(
+        d,
+        "ORD-3",
+        ANN,
+        &[0, 1, 2],
+        "each sender's order of writing",
     )
 }
 

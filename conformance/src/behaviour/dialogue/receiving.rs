@@ -477,7 +477,7 @@ fn leaf_forwards_nothing(d: &mut Dialogue) -> Result<()> {
 }
 
 /// Ann sends an envelope. Returns whether the relay that brings it gets TAKEN.
-fn is_taken(d: &mut Dialogue, sealed: &Sealed, attempt_number: u8) -> Result<bool> {
+pub(super) fn is_taken(d: &mut Dialogue, sealed: &Sealed, attempt_number: u8) -> Result<bool> {
     d.bodies(RELAYS[0], TAKEN);
     d.peers[ANN].link = d.peers[RELAYS[0]].link;
     d.node

@@ -1,7 +1,7 @@
 //! Two scripted relays between the node and its peers. They are also the whole ring, so a client finds its homes.
 
 use anyhow::Result;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::peer::{ScriptedPeer, Sid};
 use super::{Dialogue, open};
@@ -19,7 +19,7 @@ const MEMBER_KEEPS: u8 = 0b11;
 const COMPUTER: u8 = 3;
 const NONCE_LEN: usize = 4;
 /// The offset of the request in the body of a ROUTE.
-const REQUEST_AT: usize = 13;
+pub(super) const REQUEST_AT: usize = 13;
 
 #[derive(Default)]
 pub(super) struct Relays {
@@ -27,6 +27,17 @@ pub(super) struct Relays {
     pub(super) lose_copies: bool,
     /// Each SEAL and DATA that the node has given them.
     pub(super) copies: Vec<Vec<u8>>,
+    /// Whether they leave NEAR to the case, and do not say that they are members.
+    hide_the_ring: bool,
+}
+
+impl Relays {
+    pub(super) fn without_ring() -> Self {
+        Self {
+            hide_the_ring: true,
+            ..Self::default()
+        }
+    }
 }
 
 impl Dialogue {
@@ -65,6 +76,17 @@ impl Dialogue {
         self.link_relays()
     }
 
+    /// The node restarts, and the relays forget what it has sent them.
+    pub(super) fn restart_behind_relays(&mut self) -> Result<()> {
+        self.answers.clear();
+        for relay in RELAYS {
+            self.peers[relay].frames.clear();
+            self.peers[relay].was_closed = false;
+        }
+        self.node.restore(&Value::Null)?;
+        self.link_relays()
+    }
+
     fn link_relays(&mut self) -> Result<()> {
         for relay in RELAYS {
             self.link(relay)?;
@@ -81,18 +103,22 @@ impl Dialogue {
 
     /// A relay gets a datagram of the node.
     pub(super) fn relay(&mut self, relay: usize, datagram: &[u8]) -> Result<()> {
+        let shows_ring = self.relays.as_ref().is_some_and(|it| !it.hide_the_ring);
         for (ftype, body) in split_frames(datagram) {
             let envelope = (SEAL..=NACK).find_map(|kind| unframed(body, kind));
             let answer = match (ftype, envelope, body) {
                 (ENVELOPE, Some(envelope), _) => self.carry(relay, &envelope)?,
                 (REACH_ASK, _, [question @ .., _]) => frame(REACH_ANSWER, &cat![question, [1]]),
+                (NEIGHBOUR, _, [ASK | NEED]) if !shows_ring => frame(NEIGHBOUR, &[YES]),
                 (NEIGHBOUR, _, [ASK | NEED]) => {
                     cat![
                         frame(NEIGHBOUR, &[YES]),
                         links_of_member(&self.peers[relay])?
                     ]
                 }
-                (ROUTE, ..) if body.get(REQUEST_AT) == Some(&NEAR) => self.members(relay, body)?,
+                (ROUTE, ..) if shows_ring && body.get(REQUEST_AT) == Some(&NEAR) => {
+                    self.members(relay, body)?
+                }
                 _ => {
                     self.peers[relay].receive(&mut self.node, &frame(ftype, body))?;
                     continue;

@@ -34,7 +34,11 @@ const ATTEMPTS: usize = 16;
 const AMPLY: u64 = 30 * SECOND;
 
 /// Sends a message that its recipient does not prove. Returns its id and its first envelope.
-fn send_unproven(d: &mut Dialogue, peer: usize, payload: &[u8]) -> Result<(Value, Heard)> {
+pub(super) fn send_unproven(
+    d: &mut Dialogue,
+    peer: usize,
+    payload: &[u8],
+) -> Result<(Value, Heard)> {
     d.peers[peer].proves = |heard| heard.what != super::BYTES;
     let id = d.send(peer, payload)?;
     d.wait(AMPLY)?;

@@ -1,12 +1,12 @@
 //! The device answers handshakes. Spec: link-noise, "Handshake".
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 
 use super::{Case, NotOffered, case, needs, slow};
 use crate::craft::*;
 use crate::device::clock::{SECOND, unix_ms};
 use crate::device::crypto::{random, with_mac, x_public};
-use crate::device::handshake::{INIT_MAC_AT, INIT2, is_cookie_for, is_resp_to};
+use crate::device::handshake::{COOKIE, INIT_MAC_AT, INIT2, LINK_RESP, is_cookie_for, is_resp_to};
 use crate::device::probe::{LONG_FRAMES, Probe};
 
 pub(super) const CASES: &[Case] = &[
@@ -16,6 +16,7 @@ pub(super) const CASES: &[Case] = &[
         handshake,
     ),
     case("responder/malformed", "NLK-1", malformed),
+    case("responder/cut-packets", "NLK-1", cut_packets),
     case("responder/bad-mac1", "NLK-6", bad_mac1),
     case("responder/changed-sid", "NLK-3", changed_sid),
     case("responder/unproven-key", "LNK-1", unproven_key),
@@ -84,6 +85,33 @@ fn malformed(probe: &mut Probe<'_>) -> Result<()> {
     refuses(probe, &cat![init, [0]], "an INIT of 118 bytes")?;
     refuses(probe, &patched(&init, 0, &[INIT2]), "an INIT2 of 117 bytes")?;
     refuses(probe, &changed(probe, 0, 0x01)?, "a packet of type 0xA0")
+}
+
+fn cut_packets(probe: &mut Probe<'_>) -> Result<()> {
+    /// A small device buffers few packets.
+    const BURST: usize = 8;
+    let init = probe.init()?.packet;
+    let data = probe.session()?.seal(&[])?;
+    let packets = [
+        cat![[LINK_RESP], init[1..65]],
+        cat![[COOKIE], init[1..22]],
+        cat![[INIT2], init[1..], [0; 24]],
+        init,
+        data,
+    ];
+    for packet in packets {
+        for len in 1..packet.len() {
+            probe.wire.send(&packet[..len])?;
+            if len % BURST == 0 || len + 1 == packet.len() {
+                let what = format!(
+                    "after a packet of type {:#X}, cut to {len} bytes",
+                    packet[0]
+                );
+                probe.echo().context(what)?;
+            }
+        }
+    }
+    Ok(())
 }
 
 fn bad_mac1(probe: &mut Probe<'_>) -> Result<()> {

@@ -82,7 +82,8 @@ impl Scenario {
             wanted: self.profile.into(),
             extensions: hardening.into_iter().collect(),
         };
-        self.v2.map_or(Asked::V1(selection), Asked::V2)
+        self.v2
+            .map_or(Asked::V1(selection), |it| Asked::V2(it, None))
     }
 
     /// Its hardened form, if it belongs to this profile. No test of version 0.2 depends on a capacity.
