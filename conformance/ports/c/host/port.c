@@ -19,7 +19,7 @@ static void do_hello(json request) {
     put_text("name", "tom-c-leaf");
     put_text("version", "0.1");
     put_text("language", "C99");
-    put_text("spec", "0.2");
+    put_text("spec", "0.3");
     put_open("profiles", '[');
     put_text(NULL, "codec");
     put_text(NULL, "leaf");

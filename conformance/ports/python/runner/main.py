@@ -20,7 +20,7 @@ Reply = dict[str, Any]
 
 
 def hello() -> Reply:
-    return {"name": "tom-python", "version": "0.1.0", "language": "python", "spec": "0.2", "profiles": PROFILES}
+    return {"name": "tom-python", "version": "0.1.0", "language": "python", "spec": "0.3", "profiles": PROFILES}
 
 
 class Port:

@@ -7,7 +7,7 @@ from typing import Any
 # The profile of each one's node, and its settings.
 NODES: dict[str, tuple[str, dict[str, Any]]] = {
     "sensor": ("leaf", {}),
-    "client": ("leaf", {"open": {"wanted": 2, "most": 16, "class": 0}}),
+    "client": ("leaf", {"windows": True, "open": {"wanted": 2, "most": 16, "class": 0}}),
     "member": ("full", {"merit": True, "windows": True, "order": True, "ports": True, "resumes": False}),
 }
 

@@ -36,7 +36,7 @@ func main() {
 func (p *port) answer(r request) object {
 	switch {
 	case r.Do == "hello":
-		return object{"name": "tom-go", "version": "0.1", "language": "Go", "spec": "0.2", "profiles": []string{"client"}}
+		return object{"name": "tom-go", "version": "0.1", "language": "Go", "spec": "0.3", "profiles": []string{"client"}}
 	case r.Do == "inspect":
 		return inspect(r)
 	case r.Do == "reset" && strings.HasPrefix(r.Profile, "client"):
