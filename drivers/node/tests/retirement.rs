@@ -8,7 +8,7 @@ fn a_new_node_retires_the_key_in_a_backup_at_its_contacts() {
     let (ann, ben) = pair();
     let stolen = ann.node.address();
     ann.ok(&["send", ben.node.address(), "hello", "--wait", "60"]);
-    ann.ok(&["name", "Benjamin", ben.node.address()]);
+    ann.ok(&["name", "Ben", ben.node.address()]);
     ben.ok(&["name", "Ann", stolen]);
     ben.ok(&["verify", "Ann", "--confirm"]);
     let statement = ann.ok(&["retire", "--print"]);
@@ -49,7 +49,7 @@ fn a_new_node_retires_the_key_in_a_backup_at_its_contacts() {
             .starts_with(&format!("Ann {stolen} (retired)\n"))
     );
     assert!(ben.ok(&["names", "--json"]).contains(r#""retired":true"#));
-    assert!(new.ok(&["names"]).starts_with("Benjamin "));
+    assert!(new.ok(&["names"]).contains(ben.node.address()));
     for refused in [
         &["send", "Ann", "hi"][..],
         &["unblock", "Ann"],

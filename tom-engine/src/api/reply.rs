@@ -295,7 +295,7 @@ replies! {
         declining: Vec<Address>,
         /// Those of `declining` whose node runs release 0.3 to 0.6, and cannot understand the statement. Tell them in another way.
         outdated: Vec<Address>,
-        /// At least how many nodes may still hold this node's mail for that key, and hand it over. It falls to 0 as they confirm the recall.
+        /// How many nodes may still hold this node's mail for that key, and hand it over. It falls to 0 as they confirm the recall. Unknown ones count as one, for a day after a restore or a start without a store.
         recalling_at: u32,
         /// What this node gives up, in the reply to `retire`: one that stores no decisions forgets the retirement when it stops.
         #[serde(skip_serializing_if = "Option::is_none")]

@@ -181,11 +181,15 @@ impl<K: Keys> Engine<K> {
                 messenger.command(Command::LookUp(request.handle.to_handle()?))?;
                 Handled::OK
             }
-            Request::Invite(request) => Now(Reply::Invite(messenger.rendezvous.make_invite(
-                &mut messenger.base,
-                &mut messenger.network,
-                request,
-            )?)),
+            Request::Invite(request) => {
+                let (base, network) = (&mut messenger.base, &mut messenger.network);
+                let mut invite = messenger.rendezvous.make_invite(base, network, request)?;
+                if HAS_STREAMS && messenger.contacts.retired.contains_key(&own) {
+                    let warning = "this node's key is retired; make a new identity";
+                    invite.warnings.push(warning.into());
+                }
+                Now(Reply::Invite(invite))
+            }
             Request::Invites(_) => Now(Reply::Invites(
                 messenger.rendezvous.list_invites(messenger.base.time())?,
             )),

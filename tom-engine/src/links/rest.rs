@@ -116,6 +116,21 @@ impl<K: Keys> Network<K> {
         }
     }
 
+    /// A link would follow this node to its next address. One that strangers can dial goes on serving all. Spec RDV-6.
+    pub(crate) fn close_links_to_blocked(&mut self, base: &mut Base<K>) {
+        let is_unwanted = |link: &super::Link| {
+            self.seeker.hides_from(&link.peer) && link.has_address() && !self.is_kept(&link.peer)
+        };
+        let unwanted = self.links().filter(|(_, link)| is_unwanted(link));
+        let unwanted: Vec<_> = unwanted.map(|(id, _)| id).collect();
+        if unwanted.is_empty() || base.node.network_status().was_reached_here {
+            return;
+        }
+        for id in unwanted {
+            self.close(base, id);
+        }
+    }
+
     /// Sets each link's keep-alive interval. That of Noise links is always long. Spec: link-quic, "Liveness".
     pub(super) fn pace_links(&mut self, base: &mut Base<K>) {
         let Some(at_rest) = self.rest.interval else {

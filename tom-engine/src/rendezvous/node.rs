@@ -39,6 +39,9 @@ impl Rendezvous {
         self.store(&mut base.outputs);
         network.seeker.ration_dials(self.has_board());
         network.seeker.is_hiding = self.is_on();
+        if self.is_on() {
+            network.close_links_to_blocked(base);
+        }
     }
 
     /// Takes a connectivity check that it [expects](Self::expects_check).

@@ -5,6 +5,7 @@
 use alloc::{format, vec::Vec};
 
 use tom_core::identity::PublicKey;
+use tom_core::time::{Span, UnixTime};
 
 use super::Rooms;
 use crate::api::{Address, Code, Event, Request, RequestError, reply, request};
@@ -13,8 +14,11 @@ use crate::context::Context;
 use crate::directory::Name;
 use crate::guard::Guard;
 use crate::sorted::SortedSet;
-use crate::store_key::Kind;
+use crate::store_key::{Kind, StoreKey};
 use crate::wire::retirement::Statement;
+
+/// A day, and the most that clocks differ by.
+const MAIL_LIFE: Span = Span::from_secs(25 * 3_600);
 
 impl Rooms {
     /// Whether a message is a statement that this node may keep. Spec RET-3.
@@ -150,6 +154,7 @@ impl Rooms {
         statement: &Statement,
     ) -> reply::Retirement {
         let (key, revoking) = (statement.key(), &self.services.revoking);
+        let has_unknown_holder = key != cx.address() && self.may_have_forgotten_mail(cx);
         let untold_who = |is_chosen: &dyn Fn(&PublicKey) -> bool| {
             let chosen = revoking.untold(&key).filter(|peer| is_chosen(peer));
             chosen.copied().map(Into::into).collect()
@@ -160,9 +165,17 @@ impl Rooms {
             untold: untold_who(&|_| true),
             declining: untold_who(&|peer| revoking.probes.declines(peer)),
             outdated: untold_who(&|peer| revoking.probes.is_outdated(peer)),
-            recalling_at: cx.unconfirmed_holders_for(&key),
+            recalling_at: (cx.unconfirmed_holders_for(&key)).max(has_unknown_holder.into()),
             given_up: None,
         }
+    }
+
+    /// Whether holders may have mail that this node has no record of, and so cannot recall. Spec RET-5.
+    fn may_have_forgotten_mail(&self, cx: &mut dyn Context) -> bool {
+        let earliest = UnixTime::from_secs(cx.time().as_secs().saturating_sub(MAIL_LIFE.as_secs()));
+        let stores_mail = cx.outputs().is_stored(StoreKey::TIME_AS_SESSION);
+        cx.uptime() < MAIL_LIFE
+            && (!stores_mail || self.services.may_have_lost_records_since(earliest))
     }
 }
 

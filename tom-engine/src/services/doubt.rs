@@ -118,6 +118,11 @@ impl Services {
         !self.doubt.is_answered && now.as_secs() < self.doubt.horizon.into()
     }
 
+    /// Whether records may have been lost since this time.
+    pub(crate) fn may_have_lost_records_since(&self, time: UnixTime) -> bool {
+        u64::from(self.doubt.horizon) > self.latest_expiry(time)
+    }
+
     pub(crate) fn restore_doubt(&mut self, record: &[u8]) {
         self.doubt = Doubt::from_record(record);
     }

@@ -228,7 +228,8 @@ fn a_retirement_counts_the_holder_that_may_still_hand_mail_to_the_thief() {
     net.run(20);
     net.stop(SEED);
     let statement = Statement::sign(&SoftKeys::from_seed([BEN; 32])).to_text();
-    net.call(ANN, request::Retire::new(statement)).unwrap();
+    let retire = request::Retire::new(statement);
+    net.call(ANN, retire.clone()).unwrap();
     let unconfirmed = |net: &mut Net| {
         net.run(120);
         let Ok(Reply::Retirements(all)) = net.call(ANN, request::Retirements::new()) else {
@@ -240,8 +241,22 @@ fn a_retirement_counts_the_holder_that_may_still_hand_mail_to_the_thief() {
         assert_eq!(unconfirmed(&mut net), (1, vec![SEED]));
         start(&mut net, ANN, Setup::durable());
     }
+    let backup = net.back_up(ANN);
     start(&mut net, SEED, Setup::durable());
     assert_eq!(unconfirmed(&mut net), (0, vec![]));
+
+    // Neither of these knows what it has sent before.
+    net.stop(ANN);
+    net.disks.insert(ANN, backup);
+    start(&mut net, ANN, Setup::durable());
+    assert_eq!(unconfirmed(&mut net).0, 1);
+    net.now = net.now.plus(Span::from_secs(26 * 3_600));
+    assert_eq!(unconfirmed(&mut net).0, 0);
+    net.stop(ANN);
+    net.disks.remove(&ANN);
+    start(&mut net, ANN, Setup::volatile());
+    net.call(ANN, retire).unwrap();
+    assert_eq!(unconfirmed(&mut net).0, 1);
 }
 
 #[test]

@@ -819,7 +819,7 @@ class _Retirement(TypedDict):
     address: Address  # The retired address.
     declining: list[Address]  # Those of `untold` whose node answers but does not take the statement. It does not know the key, unless it is `outdated`.
     outdated: list[Address]  # Those of `declining` whose node runs release 0.3 to 0.6, and cannot understand the statement. Tell them in another way.
-    recalling_at: int  # At least how many nodes may still hold this node's mail for that key, and hand it over. It falls to 0 as they confirm the recall.
+    recalling_at: int  # How many nodes may still hold this node's mail for that key, and hand it over. It falls to 0 as they confirm the recall. Unknown ones count as one, for a day after a restore or a start without a store.
     statement: str  # The statement, as a text to print or to paste.
     untold: list[Address]  # Those who are to be told, and have not proven it yet.
 

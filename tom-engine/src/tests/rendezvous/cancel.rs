@@ -142,7 +142,10 @@ fn a_node_that_has_moved_does_not_dial_a_friend_whom_it_has_blocked() {
     homes.come_by(EVE, &invite);
     homes.assert_delivers(ANN, EVE);
     homes.run(120);
+    assert!(homes.net.is_linked(EVE, ANN));
     homes.block(EVE);
+    homes.run(120);
+    assert!(!homes.net.is_linked(EVE, ANN));
     homes.net.stop(ANN);
     homes.run(120);
     homes.is_board_silent = true;

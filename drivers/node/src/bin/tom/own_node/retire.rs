@@ -109,16 +109,26 @@ pub(crate) async fn run(common: &Common, args: RetireArgs) -> anyhow::Result<u8>
     if let Some(given_up) = &retired.given_up {
         say::note(json!({ "given_up": given_up }), given_up);
     }
-    if !retired.untold.is_empty() || retired.recalling_at > 0 {
-        let node = if is_running {
-            "keep the node running"
-        } else {
-            "start `tom node`"
-        };
-        let text = format!("{node}, which tells them; `tom retired` shows who is left");
-        say::note(json!({ "running": is_running }), &text);
+    if is_open(&retired) {
+        say_what_to_do(is_running);
     }
     Ok(DONE)
+}
+
+fn is_open(retired: &reply::Retirement) -> bool {
+    !retired.untold.is_empty() || retired.recalling_at > 0
+}
+
+fn say_what_to_do(is_running: bool) {
+    let node = if is_running {
+        "keep the node running"
+    } else {
+        "start `tom node`"
+    };
+    let text = format!(
+        "{node}, in their network, so that it can tell them; `tom retired` shows who is left"
+    );
+    say::note(json!({ "running": is_running }), &text);
 }
 
 /// Gives those who are told their names from the backup, unless the name or the person has another here.
@@ -242,10 +252,9 @@ fn describe(retired: &reply::Retirement, people: &Directory) -> String {
         format!("  {}", retired.statement),
     ];
     if retired.recalling_at > 0 {
-        lines.push(format!(
-            "  your mail to it is recalled, but can still arrive: at least {} of its holders may not have deleted it yet",
-            retired.recalling_at
-        ));
+        lines.push(
+            "  holders may still have your mail for it, until they confirm its recall or it expires".into(),
+        );
     }
     for peer in &retired.untold {
         let state = if retired.outdated.contains(peer) {
@@ -261,7 +270,19 @@ fn describe(retired: &reply::Retirement, people: &Directory) -> String {
 }
 
 pub(crate) async fn list(common: &Common) -> anyhow::Result<u8> {
-    let all = decisions::list(common, request::Retirements::new()).await?;
+    let mut all = decisions::list(common, request::Retirements::new()).await?;
+    if !all.is_empty() && Connection::find(common).await?.is_none() {
+        // A store that is only read does not say how the recalls stand.
+        let host = Host::for_settings(common).await?;
+        let whole = (host.talk().await?)
+            .call_with_json(request::Retirements::new())
+            .await;
+        host.end().await;
+        all = whole?.into_items();
+        if all.iter().any(|it| is_open(it)) {
+            say_what_to_do(false);
+        }
+    }
     let people = Directory::open(&common.dir()?, Vec::new())?;
     for retired in all {
         common.report(&retired, describe(&retired, &people));
