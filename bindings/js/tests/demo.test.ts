@@ -316,7 +316,8 @@ test("a key whose retirement is told or pasted is shut out, also after a reload"
   await talkTo(ann, "Home");
   await say(ann, "Before the theft");
   await home.hears("Before the theft");
-  await ben.request({
+  const cleo = await bot(t, home.invite, "Cleo");
+  await cleo.request({
     do: "retire",
     statement: (await home.tom("retire", "--print")).statement,
     tell: [await addressOf(ann)],
