@@ -2,7 +2,7 @@
 
 import type { api, Tom } from "tom-sdk";
 import { button, type Child, el, row, save, small } from "../dom.js";
-import { type Entry, timeOfWriting } from "../history/entry.js";
+import { type Entry, LIFE_MS, timeOfWriting } from "../history/entry.js";
 import { size, stamp } from "../words.js";
 import { preview } from "./pictures.js";
 
@@ -23,7 +23,9 @@ export function saveButton(tom: Tom, path: string): HTMLElement {
 
 export function fileBody(tom: Tom, entry: Entry, file: api.Transfer): Child[] {
   const { id, outgoing, path } = file;
-  const state = entry.state === "expired" ? "expired" : file.state;
+  // The node keeps an old offer until a neighbour has confirmed the time.
+  const hasLapsed = file.state === "offered" && Date.now() - entry.time >= LIFE_MS;
+  const state = entry.state === "expired" || hasLapsed ? "expired" : file.state;
   const words = {
     hashing: "Reading it",
     offered: outgoing ? "Offered; it moves once they accept, while both of you have ToM open" : "Offered to you",

@@ -161,13 +161,16 @@ export class Recorder {
   }
 
   async #catchUpOnMessage({ id, time, state, holders = 0 }: Entry, waiting: api.Unsettled | undefined): Promise<void> {
+    const isOver = Date.now() - time >= LIFE_MS;
     if (waiting) {
-      if (waiting.state === state && waiting.holders === holders) return;
-      await this.history.change(id, (entry) => ({ ...advance(waiting.state)(entry), holders: waiting.holders }));
+      // The node no longer sends it then, but keeps it until a neighbour has confirmed the time.
+      const reached = isOver ? "expired" : waiting.state;
+      if (reached === state && waiting.holders === holders) return;
+      await this.history.change(id, (entry) => ({ ...advance(reached)(entry), holders: waiting.holders }));
       await this.#readPath(id);
     } else if (!(await this.#readPath(id))) {
       // A message that has left the outbox early may have been delivered, however long ago that is.
-      const end = state !== "unknown" && Date.now() - time >= LIFE_MS ? "expired" : "unknown";
+      const end = state !== "unknown" && isOver ? "expired" : "unknown";
       await this.history.change(id, (entry) => (isProven(entry) || entry.state === "expired" ? {} : { state: end }));
     }
   }
