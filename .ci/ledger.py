@@ -57,7 +57,8 @@ class Ledger:
 
     def record_pass(self, job: str, seed: int, seconds: float) -> None:
         """If a file has changed during the job, nobody knows what that has seen."""
-        if self.commit and self.changes_since(self.commit) == [] and self.last_write() < time.time() - seconds:
+        started = time.time() - seconds
+        if self.commit and self.changes_since(self.commit) == [] and self.last_write() < started:
             self.replace(job, Entry(self.commit, seed, round(seconds)))
         else:
             print(f"{job} has passed, but is not recorded: files have changed during the run", flush=True)
