@@ -251,6 +251,11 @@ impl ContactList {
         Ok((peer, is_pinned))
     }
 
+    #[inline]
+    pub(crate) const fn is_complete(&self) -> bool {
+        self.earlier.is_none() && self.joined.is_empty()
+    }
+
     /// Adds what had to wait until all records were restored. `engine_writes_to` says whether a group or a transfer
     /// names a peer.
     pub(crate) fn complete(

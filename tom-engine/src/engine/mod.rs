@@ -159,10 +159,12 @@ impl<K: Keys> Engine<K> {
         } = self;
         messenger.advance(now);
         messenger.end_restoring();
-        let engine_writes_to = |peer: &PublicKey| HAS_STREAMS && rooms.has_heard_of(peer);
-        messenger
-            .contacts
-            .complete(&engine_writes_to, &mut messenger.base.outputs);
+        if !messenger.contacts.is_complete() {
+            let engine_writes_to = |peer: &PublicKey| HAS_STREAMS && rooms.has_heard_of(peer);
+            messenger
+                .contacts
+                .complete(&engine_writes_to, &mut messenger.base.outputs);
+        }
         while let Some(peer) = messenger.contacts.next_to_prepare() {
             if !rooms.ports.is_blocked(&peer) {
                 messenger.command_if_hybrid(Command::Prepare(peer));

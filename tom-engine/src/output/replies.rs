@@ -126,7 +126,13 @@ impl Outputs {
     }
 
     /// Call it when nothing else is left to do, so that it follows every record. Returns false if no reply needs one.
+    #[inline]
     pub(crate) fn write_barrier(&mut self, now: Instant) -> bool {
+        let is_any_held = !self.replies.held.is_empty() || !self.replies.notices.is_empty();
+        is_any_held && self.write_barrier_if_needed(now)
+    }
+
+    fn write_barrier_if_needed(&mut self, now: Instant) -> bool {
         let version = self.replies.written.wrapping_add(1);
         let of_reply = self.replies.held.last().map(|held| held.barrier);
         let of_notice = self.replies.notices.back().map(|(_, barrier)| *barrier);
