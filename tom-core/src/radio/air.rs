@@ -1,6 +1,7 @@
 //! When this node may transmit. Spec: radio, "Airtime".
 
 use super::budget::{Budget, Lane};
+use super::divide::div_rem;
 use super::medium::{TURN, Times};
 use super::packet::{FRAG_HEAD, HEAD};
 use super::spent::Spent;
@@ -108,7 +109,7 @@ impl Air {
         self.stats.heard = self.stats.heard.wrapping_add(1);
         let jitter = self.jitter(self.window.into());
         self.quiet = [
-            self.after(self.times.reply + jitter % (2 * self.times.slot)),
+            self.after(self.times.reply + div_rem(jitter, 2 * self.times.slot).1),
             self.after(self.times.reply + jitter),
         ];
     }

@@ -1,5 +1,6 @@
 //! The airtime of the last hour. Spec: radio, "Airtime".
 
+use super::divide::div;
 use crate::time::{Instant, Span};
 
 const MINUTE: u64 = 60_000;
@@ -30,20 +31,20 @@ impl Budget {
     pub(super) fn new(duty: u16, now: Instant) -> Self {
         Self {
             limit: (duty < 1_000).then_some(HOUR / 1_000 / UNIT * u64::from(duty)),
-            minute: now.as_millis() / MINUTE,
+            minute: div(now.as_millis(), MINUTE),
             bins: [[0; 2]; BINS],
         }
     }
 
     /// Books a packet that starts now. Spec RAD-10.
     pub(super) fn spend(&mut self, now: Instant, air: Span, lane: Lane) {
-        let minute = now.as_millis() / MINUTE;
+        let minute = div(now.as_millis(), MINUTE);
         for _ in 0..minute.saturating_sub(self.minute).min(BINS as u64) {
             self.bins.copy_within(1.., 0);
             self.bins[BINS - 1] = [0; 2];
         }
         self.minute = self.minute.max(minute);
-        let ahead = (now.plus(air).as_millis() / MINUTE)
+        let ahead = div(now.plus(air).as_millis(), MINUTE)
             .saturating_sub(self.minute)
             .min(2);
         self.book(60 + ahead, air, lane);
@@ -61,7 +62,7 @@ impl Budget {
 
     /// Books airtime that ended so long before this budget began.
     pub(super) fn carry_over(&mut self, ago: Span, air: Span) {
-        if let Some(bin) = 60_u64.checked_sub(ago.as_millis() / MINUTE) {
+        if let Some(bin) = 60_u64.checked_sub(div(ago.as_millis(), MINUTE)) {
             self.book(bin, air, Lane::Answers);
         }
     }
@@ -73,12 +74,12 @@ impl Budget {
             return Instant::ZERO;
         };
         let share = if lane == Lane::Messages {
-            limit * 4 / 5
+            div(limit * 4, 5)
         } else {
             limit
         };
         let need = air.as_millis().div_ceil(UNIT);
-        let hours = need.saturating_sub(1) / share.max(1);
+        let hours = div(need.saturating_sub(1), share.max(1));
         let need = need - hours * share;
         // Going back in time, find the newest minute that must leave the window.
         let (mut all, mut messages) = (need, need);
@@ -97,7 +98,7 @@ impl Budget {
 
     /// The airtime of the last hour.
     pub(super) fn used(&self, now: Instant) -> Span {
-        let gone = (now.as_millis() / MINUTE)
+        let gone = div(now.as_millis(), MINUTE)
             .saturating_sub(self.minute)
             .min(BINS as u64);
         let bins = self.bins.iter().skip(gone as usize);

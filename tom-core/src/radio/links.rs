@@ -1,6 +1,7 @@
 //! The links that the node sees: one to the channel, and one to each guest. Spec: radio, "The node's side".
 
 use super::Mesh;
+use super::divide::div;
 use super::packet::{join, tag};
 use super::queue::{NEVER, Queue, Stage};
 use super::router::{Router, answer_head};
@@ -193,9 +194,11 @@ fn offer<'b, const N: usize, const BYTES: usize, const GUESTS: usize>(
         Next::Speed => Input::Speed {
             link,
             // Parts are lost, and several hops share the channel.
-            bytes_per_second: (router.hop.air.part_size() as u64 * 1_000
-                / (2 * router.times().packet))
-                .max(1) as u32,
+            bytes_per_second: div(
+                router.hop.air.part_size() as u64 * 1_000,
+                2 * router.times().packet,
+            )
+            .max(1) as u32,
             round_trip: Span::from_millis(router.times().round_trip),
         },
         Next::Hello | Next::Nothing => {

@@ -1,5 +1,6 @@
 //! The medium's speed, and the times that follow from it. Spec: radio, "Time".
 
+use super::divide::div;
 use super::packet::{ACK_PACKET, LEAST_PACKET};
 use crate::api::LinkId;
 use crate::time::Span;
@@ -51,7 +52,9 @@ impl Lora {
             .saturating_sub(4 * sf)
             .div_ceil(4 * sf - if slow { 8 } else { 0 });
         let symbols = u32::from(self.preamble) + 8 + blocks * u32::from(self.coding);
-        ((u64::from(4 * symbols + 17) * 250) << sf).div_ceil(self.bandwidth.max(1).into())
+        let ms_at_one_hertz = (u64::from(4 * symbols + 17) * 250) << sf;
+        let bandwidth = u64::from(self.bandwidth.max(1));
+        div(ms_at_one_hertz + bandwidth - 1, bandwidth)
     }
 }
 

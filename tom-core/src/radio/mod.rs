@@ -55,6 +55,7 @@
 mod air;
 mod answer;
 mod budget;
+mod divide;
 mod forward;
 mod gateway;
 mod guest;

@@ -1,5 +1,6 @@
 //! The airtime in the few bytes that a sleeper's memo has for it. Spec SLP-15.
 
+use super::divide::div;
 use crate::time::{Instant, Span};
 
 pub(super) const PERIOD_MS: u64 = 20 * 60_000;
@@ -18,7 +19,7 @@ impl Spent {
         let Some(overdue) = now_ms.checked_sub(self.period_ends) else {
             return;
         };
-        let periods = overdue / PERIOD_MS + 1;
+        let periods = div(overdue, PERIOD_MS) + 1;
         for _ in 0..periods.min(4) {
             let [a, b, c, _] = self.units;
             self.units = [0, a, b, c];

@@ -4,6 +4,7 @@ use super::Stay;
 use crate::crypto::{Suite, Tom1};
 use crate::identity::{Keys, PublicKey};
 use crate::radio::air::Air;
+use crate::radio::divide::div;
 use crate::radio::packet::{Short, join};
 use crate::radio::queue::NEVER;
 use crate::radio::router::Router;
@@ -89,7 +90,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Stay<N, BYTES, GUE
             let wall_ms = wall_ms
                 .saturating_add(slept_ms)
                 .saturating_add(router.hop.air.rng.below(1_000));
-            router.wall = Some((UnixTime::from_secs(wall_ms / 1_000), router.now()));
+            router.wall = Some((UnixTime::from_secs(div(wall_ms, 1_000)), router.now()));
             self.tell_time = true;
         }
         let rejoin_at = router.after(millis(rest)?.saturating_sub(slept_ms));

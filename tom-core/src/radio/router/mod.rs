@@ -142,7 +142,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Router<N, BYTES, G
     /// When a short DATA leaves if it waits for others to share its packet. That saves a quarter of its airtime, and is
     /// worth the delay once half the share of messages is spent. Spec RAD-11.
     pub(in crate::radio) fn company(&self, head: &Head, len: usize) -> Option<Instant> {
-        let half = Span::from_millis(HOUR.as_secs() * u64::from(self.settings().duty) * 2 / 5);
+        let half =
+            Span::from_millis(const { HOUR.as_secs() * 2 / 5 } * u64::from(self.settings().duty));
         let waits = head.kind == Kind::Data
             && matches!(head.flags.class(), Class::Normal | Class::Bulk)
             && 2 * len <= self.settings().room()
