@@ -71,7 +71,19 @@ impl Peer {
 
     /// This peer's record, with no field but the one that says that it routes over the ring.
     pub(crate) fn record(&self, unix: u32) -> Result<Vec<u8>> {
-        let rest = cat![unix.to_le_bytes(), [0], 2_u16.to_le_bytes(), [5, 0]];
+        self.record_with(unix, 0, &[5, 0])
+    }
+
+    /// The same of a computer that strangers can dial at these candidates.
+    pub(crate) fn serving_record(&self, unix: u32, candidates: &[u8]) -> Result<Vec<u8>> {
+        const SERVING_COMPUTER: u8 = 0x08 | 3;
+        let addresses = cat![[1, u8::try_from(candidates.len())?], candidates];
+        self.record_with(unix, SERVING_COMPUTER, &cat![addresses, [5, 0]])
+    }
+
+    fn record_with(&self, unix: u32, service: u8, fields: &[u8]) -> Result<Vec<u8>> {
+        let len = u16::try_from(fields.len())?.to_le_bytes();
+        let rest = cat![unix.to_le_bytes(), [service], len, fields];
         Ok(cat![self.key()?, rest, self.sign(b"tom-beat", &rest)?])
     }
 

@@ -25,6 +25,10 @@ pub(super) struct Session {
     pub(super) received: BTreeSet<u32>,
 }
 
+fn key_at(first: &Key, n: u32) -> Result<Key> {
+    (0..n / PER_KEY).try_fold(*first, |key, _| rekey(&key))
+}
+
 impl Session {
     pub(super) fn split(mut noise: HandshakeState, own_sid: &[u8], device_sid: &[u8]) -> Self {
         let (i2r, r2i) = noise.dangerously_get_raw_split();
@@ -51,10 +55,7 @@ impl Session {
     }
 
     pub(super) fn seal_at(&self, n: u32, datagram: &[u8]) -> Result<Vec<u8>> {
-        let mut key = self.sending;
-        for _ in 0..n / PER_KEY {
-            key = rekey(&key)?;
-        }
+        let key = key_at(&self.sending, n)?;
         let head = cat![[LINK_DATA], self.device_sid, n.to_le_bytes()];
         Ok(cat![head, encrypt(&key, n.into(), &head, datagram)?])
     }
@@ -63,13 +64,12 @@ impl Session {
         packet.starts_with(&cat![[LINK_DATA], self.own_sid])
     }
 
-    /// No case lasts until the device needs its second key.
     pub(super) fn open(&mut self, packet: &[u8]) -> Result<Vec<u8>> {
         let (head, sealed) = packet
             .split_at_checked(9)
             .context("a DATA is too short (NLK-13)")?;
         let n = u32::from_le_bytes(head[5..].try_into()?);
-        let datagram = decrypt(&self.receiving, n.into(), head, sealed);
+        let datagram = decrypt(&key_at(&self.receiving, n)?, n.into(), head, sealed);
         let datagram = datagram.context("a DATA does not authenticate (NLK-13)")?;
         let is_new = self.received.insert(n);
         ensure!(is_new, "two DATA have the counter {n} (NLK-13)");

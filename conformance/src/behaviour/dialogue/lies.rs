@@ -16,6 +16,7 @@ pub(super) const CLIENT_CASES: &[Case<Dialogue>] = cases! { "lies", "client", si
     relay_cannot_name_a_private_address: "RNG-5",
     unusable_member_is_not_dialled: "IDN-1",
     malformed_members_are_not_dialled: "CON-7 RNG-2",
+    members_out_of_range_are_not_dialled: "RNG-2",
 };
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "lies", "sensor member", since V0_3;
@@ -31,13 +32,13 @@ const PUBLIC_IP: &str = "11.0.9.1";
 const AMPLY: u64 = 2 * MINUTE;
 
 /// A NEAR of the node that nobody has answered.
-struct Question {
+pub(super) struct Question {
     relay: usize,
     nonce_and_hop: Vec<u8>,
 }
 
 /// Restarts the node among relays that tell it no member, so that it has to ask.
-fn new_question(d: &mut Dialogue) -> Result<Question> {
+pub(super) fn new_question(d: &mut Dialogue) -> Result<Question> {
     d.relays = Some(Relays::without_ring());
     d.restart_behind_relays()?;
     d.dials.clear();
@@ -57,7 +58,7 @@ fn new_question(d: &mut Dialogue) -> Result<Question> {
     require("RNG-9", question, "a NEAR from a node that knows no member")
 }
 
-fn reply(d: &mut Dialogue, question: &Question, members: &[u8]) -> Result<()> {
+pub(super) fn reply(d: &mut Dialogue, question: &Question, members: &[u8]) -> Result<()> {
     let relay = question.relay;
     d.node
         .note(&format!("peer {relay} sends MEMBERS {}", hex(members)));
@@ -175,6 +176,38 @@ fn malformed_members_are_not_dialled(d: &mut Dialogue) -> Result<()> {
         check("RNG-2", is_ignored, "no dial for a malformed MEMBERS")?;
     }
     expect_pong(d, RELAYS[0], "each malformed MEMBERS")
+}
+
+fn members_out_of_range_are_not_dialled(d: &mut Dialogue) -> Result<()> {
+    const CLASS_AT: usize = 33;
+    const HOP_AT: usize = 4;
+    d.start_behind_relays()?;
+    let mut entries = Vec::new();
+    for _ in 0..9 {
+        entries.push((d.node.rng.peer()?.key()?, vec![PUBLIC_IP]));
+    }
+    let sound = encoded(&members(&entries[..1])?);
+    let five_candidates = members(&[(entries[0].0.clone(), vec![PUBLIC_IP; 5])])?;
+    for (what, hop, body) in [
+        ("nine members", 16, encoded(&members(&entries)?)),
+        ("five candidates", 16, encoded(&five_candidates)),
+        ("the class 5", 16, patched(&sound, CLASS_AT, &[5])),
+        ("17 hops", 17, sound),
+    ] {
+        let mut question = new_question(d)?;
+        question.nonce_and_hop[HOP_AT] = hop;
+        reply(d, &question, &body)?;
+        d.wait(5 * SECOND)?;
+        let is_ignored = entries
+            .iter()
+            .all(|(key, _)| dials_to(d, &hex(key)).next().is_none());
+        check(
+            "RNG-2",
+            is_ignored,
+            &format!("no dial for a REPLY with {what}"),
+        )?;
+    }
+    Ok(())
 }
 
 fn forged_resp_starts_no_session(d: &mut Dialogue) -> Result<()> {

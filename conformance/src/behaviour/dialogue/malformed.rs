@@ -20,6 +20,8 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "malformed", "sensor client
     request_gets_no_answer: "CON-5 LNK-7 LNK-29",
     content_gets_no_ack: "CNT-1 CON-7",
     ack_settles_nothing: "CON-5",
+    envelope_is_not_delivered: "ENV-4 LNK-13",
+    frames_beside_it_are_used: "LNK-3 LNK-4",
 };
 
 pub(super) const RING_CASES: &[Case<Dialogue>] = cases! { "malformed", "client member", since V0_3;
@@ -298,4 +300,68 @@ fn ack_settles_nothing(d: &mut Dialogue) -> Result<()> {
     }
     d.give(ANN, &sealed.ack())?;
     check("DLV-1", d.node.has_proof(&id), "the true proof to count")
+}
+
+fn envelope_is_not_delivered(d: &mut Dialogue) -> Result<()> {
+    const PATH_AT: usize = 2;
+    d.start_behind_relays()?;
+    let sealed = d.peers[ANN].seal(&mut d.node, &bytes(b"text"), None, false)?;
+    let length = u16::try_from(sealed.bytes.len())?.to_le_bytes();
+    let with_trailers = |trailers: &[u8]| frame(ENVELOPE, &cat![length, sealed.bytes, trailers]);
+    let trailer = |tag, len| cat![[tag, len], vec![FILLER; len.into()]];
+    for (what, trailers) in [
+        ("a tag twice", [100, 0, 100, 0].to_vec()),
+        ("descending tags", [101, 0, 100, 0].to_vec()),
+        ("a tag without a length", [100].to_vec()),
+        ("a trailer that is cut off", [100, 2, 0].to_vec()),
+        ("an empty TRACE", trailer(1, 0)),
+        ("a TRACE of 7 bytes", trailer(1, 7)),
+        ("a TRACE of nine entries", trailer(1, 54)),
+        ("a STAMP of 7 bytes", trailer(2, 7)),
+    ] {
+        send(d, RELAYS[0], &with_trailers(&trailers))?;
+        let expected = format!("no delivery of an envelope with {what}");
+        check("LNK-13", d.node.payloads().is_empty(), &expected)?;
+    }
+    send(
+        d,
+        RELAYS[0],
+        &framed(&patched(&sealed.bytes, PATH_AT, &[9])),
+    )?;
+    check(
+        "ENV-4",
+        d.node.payloads().is_empty(),
+        "no delivery of an envelope with 9 hops",
+    )?;
+    send(
+        d,
+        RELAYS[0],
+        &with_trailers(&cat![trailer(1, 48), trailer(2, 8)]),
+    )?;
+    check(
+        "LNK-13",
+        d.is_proven(&sealed),
+        "a proof of the envelope with valid trailers",
+    )
+}
+
+fn frames_beside_it_are_used(d: &mut Dialogue) -> Result<()> {
+    let neighbour = start(d)?;
+    let cut_off = [PING, 9, 0];
+    let datagram = cat![
+        ping(1),
+        frame(PING, &[]),
+        frame(ENVELOPE, &[FILLER]),
+        ping(2),
+        cut_off,
+        ping(3)
+    ];
+    send(d, neighbour, &datagram)?;
+    let mut pongs = d.bodies(neighbour, PING);
+    pongs.retain(|it| it.last() == Some(&1));
+    check(
+        "LNK-3",
+        pongs == [[1, 1], [2, 1]],
+        "answers to the PINGs around a malformed frame, but not inside one that is cut off",
+    )
 }

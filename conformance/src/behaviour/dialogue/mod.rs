@@ -2,10 +2,12 @@
 //! would. Spec: conformance, "Dialogues".
 
 mod accounts;
+mod answers;
 mod caller;
 mod custody;
 mod flow;
 mod grants;
+mod homes;
 mod hybrid;
 mod layout;
 mod lies;
@@ -15,11 +17,15 @@ mod neighbours;
 mod open;
 mod order;
 mod peer;
+mod peer_record;
 mod ports;
 mod provider;
 mod receiving;
 mod relays;
+mod retries;
+mod search;
 mod sending;
+mod sessions;
 mod stream_frames;
 mod tables;
 mod timeline;
@@ -107,7 +113,17 @@ impl Setting for Dialogue {
         lies::CASES,
         lies::CLIENT_CASES,
         lies::MEMBER_CASES,
+        answers::CASES,
+        answers::OPEN_CASES,
+        sessions::CASES,
+        sessions::CLIENT_CASES,
+        retries::CASES,
+        retries::CLIENT_CASES,
+        search::CASES,
+        homes::CASES,
+        peer_record::CASES,
         tables::CASES,
+        tables::CLIENT_CASES,
         tables::FLOOD_CASES,
         tables::CLIENT_FLOOD_CASES,
     ];
@@ -209,6 +225,15 @@ impl Dialogue {
     fn wait_until(&mut self, unix: u32) -> Result<()> {
         let seconds = unix.saturating_sub(self.node.unix());
         self.wait(u64::from(seconds) * SECOND)
+    }
+
+    /// Time passes without a step, which spares the node hours of upkeep. Its relays then link again.
+    fn sleep(&mut self, ms: u64) -> Result<()> {
+        self.node.note(&format!("{} s pass", ms / SECOND));
+        self.answers.clear();
+        self.node.now += ms;
+        self.node.feed(input::tick())?;
+        self.relink_relays()
     }
 
     /// Waits as long as the reference needs. In version 0.2 it goes on, up to the bound, until something has happened.

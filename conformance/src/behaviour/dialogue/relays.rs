@@ -21,12 +21,40 @@ const NONCE_LEN: usize = 4;
 /// The offset of the request in the body of a ROUTE.
 pub(super) const REQUEST_AT: usize = 13;
 
+/// A frame of the node, as it has left.
+pub(super) struct Sent {
+    pub(super) at: u64,
+    /// The peer at the other end of the link.
+    pub(super) to: usize,
+    pub(super) ftype: u8,
+    pub(super) body: Vec<u8>,
+}
+
+impl Sent {
+    pub(super) fn envelope(&self, kind: u8) -> Option<Vec<u8>> {
+        unframed(&self.body, kind).filter(|_| self.ftype == ENVELOPE)
+    }
+
+    /// The body of the request in a ROUTE, if it has this type.
+    pub(super) fn request(&self, ftype: u8) -> Option<&[u8]> {
+        let inside = self
+            .body
+            .get(REQUEST_AT..)
+            .filter(|_| self.ftype == ROUTE)?;
+        let (found, body) = split_frames(inside).next()?;
+        (found == ftype).then_some(body)
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Relays {
     /// Whether they lose each SEAL and DATA, without a TAKEN.
     pub(super) lose_copies: bool,
     /// Each SEAL and DATA that the node has given them.
     pub(super) copies: Vec<Vec<u8>>,
+    /// Whether they leave ASK and NEED to the case.
+    pub(super) ignore_needs: bool,
+    sent: Vec<Sent>,
     /// Whether they leave NEAR to the case, and do not say that they are members.
     hide_the_ring: bool,
 }
@@ -55,6 +83,19 @@ impl Dialogue {
             self.peers.push(peer);
         }
         self.link_relays()?;
+        self.wait(10 * SECOND)
+    }
+
+    /// The same for a client, which also gets the relays' peer records.
+    pub(super) fn start_among_servers(&mut self) -> Result<()> {
+        self.start_behind_relays()?;
+        for relay in RELAYS {
+            let it = &self.peers[relay];
+            let record = it
+                .identity
+                .serving_record(self.node.unix(), &candidates(it)?)?;
+            self.datagram(relay, &frame(KEEP, &record))?;
+        }
         self.wait(10 * SECOND)
     }
 
@@ -87,7 +128,7 @@ impl Dialogue {
         self.link_relays()
     }
 
-    fn link_relays(&mut self) -> Result<()> {
+    pub(super) fn link_relays(&mut self) -> Result<()> {
         for relay in RELAYS {
             self.link(relay)?;
         }
@@ -97,6 +138,27 @@ impl Dialogue {
         Ok(())
     }
 
+    /// Removes and returns the frames that the node has sent over any link.
+    pub(super) fn take_sent(&mut self) -> Vec<Sent> {
+        let relays = self.relays.iter_mut();
+        relays.flat_map(|it| it.sent.drain(..)).collect()
+    }
+
+    /// The frames that it sends in this time from now.
+    pub(super) fn sent_within(&mut self, ms: u64) -> Result<Vec<Sent>> {
+        self.take_sent();
+        self.wait(ms)?;
+        Ok(self.take_sent())
+    }
+
+    /// The frames that it sends within a second of this datagram.
+    pub(super) fn answers_to(&mut self, peer: usize, datagram: &[u8]) -> Result<Vec<Sent>> {
+        self.take_sent();
+        self.datagram(peer, datagram)?;
+        self.wait(SECOND)?;
+        Ok(self.take_sent())
+    }
+
     pub(super) const fn is_behind_relays(&self, peer: usize) -> bool {
         self.relays.is_some() && peer < RELAYS[0]
     }
@@ -104,9 +166,19 @@ impl Dialogue {
     /// A relay gets a datagram of the node.
     pub(super) fn relay(&mut self, relay: usize, datagram: &[u8]) -> Result<()> {
         let shows_ring = self.relays.as_ref().is_some_and(|it| !it.hide_the_ring);
+        let ignores_needs = self.relays.as_ref().is_some_and(|it| it.ignore_needs);
         for (ftype, body) in split_frames(datagram) {
+            if let Some(relays) = &mut self.relays {
+                relays.sent.push(Sent {
+                    at: self.node.now,
+                    to: relay,
+                    ftype,
+                    body: body.to_vec(),
+                });
+            }
             let envelope = (SEAL..=NACK).find_map(|kind| unframed(body, kind));
             let answer = match (ftype, envelope, body) {
+                (NEIGHBOUR, _, [ASK | NEED]) if ignores_needs => Vec::new(),
                 (ENVELOPE, Some(envelope), _) => self.carry(relay, &envelope)?,
                 (REACH_ASK, _, [question @ .., _]) => frame(REACH_ANSWER, &cat![question, [1]]),
                 (NEIGHBOUR, _, [ASK | NEED]) if !shows_ring => frame(NEIGHBOUR, &[YES]),
@@ -160,7 +232,7 @@ impl Dialogue {
     /// The REPLY to a ROUTE with NEAR.
     fn members(&self, relay: usize, route: &[u8]) -> Result<Vec<u8>> {
         let mut members = vec![RELAYS.len() as u8];
-        for member in &self.peers[RELAYS[0]..] {
+        for member in RELAYS.map(|it| &self.peers[it]) {
             members.extend(cat![member.identity.key()?, locator(member)?]);
         }
         let (nonce_and_hop, from) = (&route[..=NONCE_LEN], &self.peers[relay].identity.handle);
@@ -169,10 +241,13 @@ impl Dialogue {
     }
 }
 
-fn locator(member: &ScriptedPeer) -> Result<Vec<u8>> {
+fn candidates(member: &ScriptedPeer) -> Result<Vec<u8>> {
     let ip: std::net::Ipv4Addr = member.ip.parse()?;
-    let candidate = cat![[4, 6], ip.octets(), UDP_PORT.to_le_bytes()];
-    Ok(cat![[COMPUTER], [0; 6], [1], candidate])
+    Ok(cat![[1], [4, 6], ip.octets(), UDP_PORT.to_le_bytes()])
+}
+
+fn locator(member: &ScriptedPeer) -> Result<Vec<u8>> {
+    Ok(cat![[COMPUTER], [0; 6], candidates(member)?])
 }
 
 /// The first LINKS of a member. Its list is empty.

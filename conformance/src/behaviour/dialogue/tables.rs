@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::relays::RELAYS;
+use super::relays::{RELAYS, Sent};
 use super::{ANN, ASKS, BEN, BYTES, Dialogue, ORIG, PAD, bytes, pad};
 use crate::behaviour::{Case, DAY, MINUTE, OrNote, SECOND, check, check_always, check_tuning};
 use crate::craft::*;
@@ -20,6 +20,11 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "tables", "sensor client me
     answers_are_limited: "LNK-29 MEM-11",
 };
 
+pub(super) const CLIENT_CASES: &[Case<Dialogue>] = cases! { "tables", "client", since V0_3;
+    each_link_has_limits_of_its_own: "LNK-24 LNK-29 MEM-11 SES-31",
+    ring_answers_are_limited: "OVL-8 RNG-26",
+};
+
 pub(super) const FLOOD_CASES: &[Case<Dialogue>] = cases! { "flood", "sensor client member", since V0_3;
     inbox_has_room_again: "DLV-15 MEM-1 RTE-41",
     seals_are_kept_until_they_expire: "MEM-1 MEM-7 SES-7 SES-8 SES-37",
@@ -27,6 +32,7 @@ pub(super) const FLOOD_CASES: &[Case<Dialogue>] = cases! { "flood", "sensor clie
 
 pub(super) const CLIENT_FLOOD_CASES: &[Case<Dialogue>] = cases! { "flood", "client", since V0_3;
     sessions_have_room_again: "MEM-1 MEM-2",
+    one_sender_cannot_take_all_sessions: "SES-29",
     newest_ids_are_remembered: "DLV-17 DLV-20",
 };
 
@@ -126,14 +132,20 @@ fn new_message(d: &mut Dialogue) -> Vec<u8> {
     bytes(&d.node.rng.bytes(8))
 }
 
-fn new_seal(d: &mut Dialogue, peer: usize) -> Result<Sealed> {
+pub(super) fn new_seal(d: &mut Dialogue, peer: usize) -> Result<Sealed> {
     let content = new_message(d);
     d.peers[peer].seal(&mut d.node, &content, None, false)
 }
 
-fn new_data(d: &mut Dialogue, peer: usize) -> Result<Sealed> {
+pub(super) fn new_data(d: &mut Dialogue, peer: usize) -> Result<Sealed> {
     let content = new_message(d);
     d.peers[peer].data(&mut d.node, &content)
+}
+
+/// Ann's DATA with this counter.
+pub(super) fn data_at(d: &mut Dialogue, n: u32) -> Result<Sealed> {
+    let ask = with(new_data(d, ANN)?.fields, json!({ "n": n }));
+    Sealed::make("data", ask)
 }
 
 /// For an envelope with a `new_message`.
@@ -143,7 +155,7 @@ fn is_delivered(d: &Dialogue, sealed: &Sealed) -> Result<bool> {
 }
 
 /// Sends an envelope with a `new_message`. Returns whether that is delivered and proven.
-fn arrives(d: &mut Dialogue, sealed: &Sealed) -> Result<bool> {
+pub(super) fn arrives(d: &mut Dialogue, sealed: &Sealed) -> Result<bool> {
     d.give(ANN, &sealed.bytes)?;
     d.wait(SECOND)?;
     let (is_delivered, is_proven) = (is_delivered(d, sealed)?, d.is_proven(sealed));
@@ -156,7 +168,7 @@ fn arrives(d: &mut Dialogue, sealed: &Sealed) -> Result<bool> {
 }
 
 /// From now on the application confirms each message, and first those that it has already.
-fn confirm_all(d: &mut Dialogue) -> Result<()> {
+pub(super) fn confirm_all(d: &mut Dialogue) -> Result<()> {
     d.node.confirms = true;
     d.node.note("the application confirms all its messages");
     for delivery in Vec::from_iter(d.node.outputs("deliver").cloned()) {
@@ -185,13 +197,8 @@ fn expect_no_proof(d: &mut Dialogue) -> Result<()> {
     )
 }
 
-/// The node sleeps meanwhile, which spares it two days of upkeep.
 fn let_two_days_pass(d: &mut Dialogue) -> Result<()> {
-    d.node.note("two days pass");
-    d.answers.clear();
-    d.node.now += 2 * DAY;
-    d.node.feed(input::tick())?;
-    d.relink_relays()?;
+    d.sleep(2 * DAY)?;
     d.wait(10 * MINUTE)
 }
 
@@ -328,16 +335,19 @@ fn sessions_of_one_sender_leave_room(d: &mut Dialogue) -> Result<()> {
     Ok(())
 }
 
-fn sessions_have_room_again(d: &mut Dialogue) -> Result<()> {
-    /// More than the 1,024 that the chapter on clients suggests.
-    const STRANGERS: usize = 1_200;
+/// Starts with a session of Ben, and then requests more than the 1,024 that the chapter on clients suggests.
+fn request_many_sessions(
+    d: &mut Dialogue,
+    next_sender: fn(&mut Dialogue) -> Result<Peer>,
+) -> Result<()> {
+    const REQUESTS: usize = 1_200;
     d.start_behind_relays()?;
     d.shake_hands(BEN)?;
-    for _ in 0..STRANGERS / BATCH {
+    for _ in 0..REQUESTS / BATCH {
         let mut requests = Vec::new();
         for _ in 0..BATCH {
-            let (stranger, ephemeral) = (d.node.rng.peer()?, d.node.rng.hex(32));
-            let mut ask = stranger.seal(
+            let (sender, ephemeral) = (next_sender(d)?, d.node.rng.hex(32));
+            let mut ask = sender.seal(
                 &d.node.identity,
                 &ephemeral,
                 d.node.unix() + LIFETIME,
@@ -349,6 +359,21 @@ fn sessions_have_room_again(d: &mut Dialogue) -> Result<()> {
         d.datagram(RELAYS[0], &requests)?;
         d.wait(SECOND)?;
     }
+    Ok(())
+}
+
+fn one_sender_cannot_take_all_sessions(d: &mut Dialogue) -> Result<()> {
+    request_many_sessions(d, |d| Ok(d.peers[ANN].identity.clone()))?;
+    let data = new_data(d, BEN)?;
+    check_always(
+        "SES-29",
+        arrives(d, &data)?,
+        "another sender's session to stay",
+    )
+}
+
+fn sessions_have_room_again(d: &mut Dialogue) -> Result<()> {
+    request_many_sessions(d, |d| d.node.rng.peer())?;
     // This session may have been evicted.
     let data = new_data(d, BEN)?;
     let is_answered = arrives(d, &data)? || d.nack_for(&data) == Some(NO_KEY);
@@ -367,10 +392,6 @@ fn epochs_with_gaps_stop_no_session(d: &mut Dialogue) -> Result<()> {
     const EPOCHS: u32 = 40;
     d.start_behind_relays()?;
     d.shake_hands(ANN)?;
-    let data_at = |d: &mut Dialogue, n: u32| {
-        let ask = with(new_data(d, ANN)?.fields, json!({ "n": n }));
-        Sealed::make("data", ask)
-    };
     for epoch in 1..=EPOCHS {
         let data = data_at(d, epoch * EPOCH)?;
         check(
@@ -466,31 +487,97 @@ fn unproven_messages_wait_their_turn(d: &mut Dialogue) -> Result<()> {
     )
 }
 
-fn answers_are_limited(d: &mut Dialogue) -> Result<()> {
-    const REQUESTS: u8 = 100;
-    /// What a bucket may gain while the requests are answered.
-    const REFILL: usize = 2;
-    let relay = RELAYS[0];
-    d.start_behind_relays()?;
-    d.shake_hands(ANN)?;
+/// Sends PINGs, REACH?s and DATA for unknown sessions, all at once. Returns how many of each are answered.
+fn ask_at_once(d: &mut Dialogue, neighbour: usize, requests: u8) -> Result<[usize; 3]> {
     let own = d.node.identity.handle.clone();
-    for nonce in 0..REQUESTS {
+    d.take_sent();
+    for nonce in 0..requests {
         let unknown = with(
             new_data(d, ANN)?.fields,
             json!({ "sid": d.node.rng.hex(4) }),
         );
         let unknown = framed(&Sealed::make("data", unknown)?.bytes);
         let probe = frame(REACH_ASK, &cat![own, [nonce, 0]]);
-        d.datagram(relay, &cat![ping(nonce), probe, unknown])?;
+        d.datagram(neighbour, &cat![ping(nonce), probe, unknown])?;
     }
-    d.wait(SECOND)?;
+    // A node that keeps windows first waits for a RESP that a DATA may have overtaken.
+    d.wait(10 * SECOND)?;
+    let sent = d.take_sent();
+    let count = |fits: fn(&Sent) -> bool| sent.iter().filter(|it| fits(it)).count();
+    Ok([
+        count(|it| it.ftype == PING && it.body.last() == Some(&1)),
+        count(|it| it.ftype == REACH_ANSWER),
+        count(|it| it.envelope(NACK).is_some()),
+    ])
+}
+
+fn expect_limits(d: &mut Dialogue, neighbour: usize, most_pings: usize) -> Result<()> {
+    const REQUESTS: u8 = 100;
+    /// What a bucket may gain while the requests are answered.
+    const REFILL: usize = 2;
+    let [pings, probes, nacks] = ask_at_once(d, neighbour, REQUESTS)?;
     for (what, count, most) in [
-        ("PINGs", d.bodies(relay, PING).len(), 60),
-        ("REACH?s", d.bodies(relay, REACH_ANSWER).len(), 8),
-        ("DATA for unknown sessions", d.peers[ANN].nacks.len(), 60),
+        ("PINGs", pings, most_pings),
+        ("REACH?s", probes, 8),
+        ("DATA for unknown sessions", nacks, 60),
     ] {
         let expected = format!("at most {most} answers to {REQUESTS} {what} at once");
         check("MEM-11", count <= most + REFILL, &expected)?;
+    }
+    Ok(())
+}
+
+fn answers_are_limited(d: &mut Dialogue) -> Result<()> {
+    d.start_behind_relays()?;
+    d.shake_hands(ANN)?;
+    expect_limits(d, RELAYS[0], 60)
+}
+
+fn each_link_has_limits_of_its_own(d: &mut Dialogue) -> Result<()> {
+    d.start_behind_relays()?;
+    d.shake_hands(ANN)?;
+    let outside_the_ring = d.add_peer("11.0.2.1", 0)?;
+    expect_limits(d, outside_the_ring, 8)?;
+    let answers = ask_at_once(d, RELAYS[0], 1)?;
+    check("MEM-11", answers == [1; 3], "answers on another link")?;
+    d.wait(MINUTE)?;
+    let answers = ask_at_once(d, outside_the_ring, 1)?;
+    check("LNK-24", answers == [1; 3], "answers again a minute later")?;
+    for nonce in 0..30 {
+        let sent = d.answers_to(RELAYS[0], &ping(nonce))?;
+        let has_pong = sent
+            .iter()
+            .any(|it| it.ftype == PING && it.body == [nonce, 1]);
+        check(
+            "LNK-29",
+            has_pong,
+            "an answer each second to the PINGs of a ring relay",
+        )?;
+    }
+    Ok(())
+}
+
+fn ring_answers_are_limited(d: &mut Dialogue) -> Result<()> {
+    const REQUESTS: usize = 1_000;
+    /// The larger of the two budgets allows so many in a whole minute.
+    const MOST_ANSWERS: usize = 600;
+    d.start_behind_relays()?;
+    let own = d.node.identity.handle.clone();
+    d.take_sent();
+    for _ in 0..REQUESTS / BATCH {
+        let mut requests = Vec::new();
+        for _ in 0..BATCH {
+            let find = frame(FIND, &cat![d.node.rng.bytes(4), own]);
+            requests.extend(frame(ROUTE, &cat![d.node.rng.bytes(4), [0], own, find]));
+            requests.extend(frame(NEIGHBOUR, &[neighbour::NEED]));
+        }
+        d.datagram(RELAYS[0], &requests)?;
+    }
+    let sent = d.take_sent();
+    for (rule, what, answer) in [("RNG-26", "FINDs", REPLY), ("OVL-8", "NEEDs", NEIGHBOUR)] {
+        let count = sent.iter().filter(|it| it.ftype == answer).count();
+        let expected = format!("at most {MOST_ANSWERS} answers to {REQUESTS} {what} at once");
+        check(rule, count <= MOST_ANSWERS, &expected)?;
     }
     Ok(())
 }

@@ -1,9 +1,10 @@
-//! Which DATA the device accepts. Spec: link-noise, "Data".
+//! Which DATA the device accepts, and under which key it sends. Spec: link-noise, "Data".
 
 use anyhow::{Result, ensure};
 
-use super::{Case, case};
+use super::{Case, case, needs, slow};
 use crate::craft::*;
+use crate::device::clock::{SECOND, now};
 use crate::device::probe::Probe;
 use crate::device::session::PER_KEY;
 
@@ -14,6 +15,7 @@ pub(super) const CASES: &[Case] = &[
     case("counters/two-keys-ahead", "NLK-16", two_keys_ahead),
     case("counters/bad-tag", "LNK-1 NLK-16", forged),
     case("counters/last", "NLK-17", last),
+    slow("keys/own-next-key", "NLK-14", own_next_key),
 ];
 
 fn accepts(probe: &mut Probe<'_>, n: u32) -> Result<()> {
@@ -75,4 +77,30 @@ fn last(probe: &mut Probe<'_>) -> Result<()> {
     probe.skip_to(END - PER_KEY)?;
     probe.session()?.next = END - 10;
     drops(probe, END, "the counter 2^20")
+}
+
+/// The device answers each empty DATA, and the tester opens every answer.
+fn own_next_key(probe: &mut Probe<'_>) -> Result<()> {
+    /// A small device buffers few packets.
+    const BURST: usize = 8;
+    /// With fewer packets a second, the case would outlast the others.
+    const SLOWEST: u32 = 3_000;
+    let began = now();
+    loop {
+        let highest = probe.session()?.received.last().copied().unwrap_or(0);
+        if highest >= PER_KEY {
+            return Ok(());
+        }
+        let is_on_time = now() < began + SECOND * (2 + highest / SLOWEST);
+        needs(is_on_time, "it takes too long to use up a key")?;
+        probe.datagrams.clear();
+        for _ in 0..BURST {
+            probe.send(&[])?;
+        }
+        let answered = probe.watch(SECOND, |it| (it.empties() >= BURST).then_some(()))?;
+        needs(
+            answered.is_some(),
+            "it drops some of eight packets in a row",
+        )?;
+    }
 }
