@@ -14,6 +14,7 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "record", "client", since V
     it_is_renewed_and_sent_in_each_epoch: "OVL-4 OVL-21",
     lost_home_leaves_it: "OVL-4 OVL-21 OVL-41",
     it_names_only_members: "OVL-41",
+    reply_has_the_hop_and_its_handle: "OVL-19 RNG-24",
 };
 
 const TIME: std::ops::Range<usize> = 32..36;
@@ -139,4 +140,21 @@ fn it_names_only_members(d: &mut Dialogue) -> Result<()> {
         !names(d, record, former)?,
         "that home not to be in it",
     )
+}
+
+fn reply_has_the_hop_and_its_handle(d: &mut Dialogue) -> Result<()> {
+    d.start_among_servers()?;
+    let own = d.node.identity.handle.clone();
+    for (relay, hop) in RELAYS.into_iter().zip([3, 16]) {
+        let head = cat![d.node.rng.bytes(4), [hop], own];
+        let find = frame(FIND, &cat![d.node.rng.bytes(4), own]);
+        let sent = d.answers_to(relay, &frame(ROUTE, &cat![head, find]))?;
+        let fits = |it: &Sent| it.to == relay && it.ftype == REPLY && it.body.starts_with(&head);
+        check(
+            "RNG-24",
+            sent.iter().any(fits),
+            "a REPLY over the same link, with the ROUTE's nonce and hop",
+        )?;
+    }
+    Ok(())
 }

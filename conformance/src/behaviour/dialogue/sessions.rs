@@ -4,13 +4,14 @@ use anyhow::Result;
 
 use super::relays::RELAYS;
 use super::tables::{arrives, data_at, new_data};
-use super::{ANN, Dialogue, bytes};
+use super::{ANN, ASKS, Dialogue, PAD, bytes};
 use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check, check_always, require};
 use crate::craft::*;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "sessions", "sensor client member", since V0_3;
     resp_is_repeated_until_the_first_data: "SES-14 SES-41",
     one_offer_a_minute_is_accepted: "SES-40",
+    request_is_always_answered: "HRD-11",
     one_lasts_a_day_and_not_three: "SES-28 SES-31",
     gap_stays_open_for_an_hour_and_not_two_days: "SES-25 SES-36",
     counter_skips_sixteen_epochs_and_wraps: "SES-22 SES-23",
@@ -66,6 +67,18 @@ fn one_offer_a_minute_is_accepted(d: &mut Dialogue) -> Result<()> {
             d.is_proven(&seal),
             "a proof of the SEAL, with or without a RESP",
         )?;
+    }
+    Ok(())
+}
+
+fn request_is_always_answered(d: &mut Dialogue) -> Result<()> {
+    d.start_behind_relays()?;
+    d.shake_hands(ANN)?;
+    for content in [PAD, ASKS | PAD] {
+        let seal = d.peers[ANN].seal(&mut d.node, &[content], None, true)?;
+        let has_resp = resp_to(d, RELAYS[0], &seal.bytes)?.is_some();
+        let expected = format!("a RESP within a minute of the last, for the content {content:02x}");
+        check("HRD-11", has_resp, &expected)?;
     }
     Ok(())
 }
