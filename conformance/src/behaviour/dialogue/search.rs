@@ -72,7 +72,7 @@ fn name(d: &mut Dialogue, all: &[Member]) -> Result<()> {
     reply(d, &question, &body)
 }
 
-/// The positions of the two nearest sectors' nearest members, on each side. Spec: ring, "around".
+/// The positions of the two nearest sectors' nearest members, on each side. Spec RNG-7.
 fn around(own: u64, all: &[Member]) -> Vec<u64> {
     let side = |way: fn(u64, u64) -> u64| {
         let mut positions = Vec::from_iter(all.iter().map(|it| it.position));
