@@ -10,7 +10,7 @@ use anyhow::{Context, Result, anyhow};
 use serde_json::json;
 
 use crate::craft::inspect;
-use crate::device::{self, Options, Target, Verdict};
+use crate::device::{self, Inviter, Options, Target, Verdict};
 use crate::judge::{Diff, Status};
 use crate::output::remark;
 use crate::run::{Outcome, Support, Tally};
@@ -43,8 +43,6 @@ impl NodeOptions {
 /// A node that the runner has started. It ends with this value.
 struct Started {
     child: Child,
-    /// The place in its invite, which never answers.
-    _inviter: UdpSocket,
 }
 
 impl Drop for Started {
@@ -108,17 +106,26 @@ fn find(node: &RealNode, patience: Duration) -> Result<(Target, Option<Started>)
     match node {
         RealNode::Running(peer) => Ok((Target::dial(&options, peer)?, None)),
         RealNode::Command(command) => {
-            let (started, peer) = start(command, patience)?;
-            Ok((Target::dial(&options, &peer)?, Some(started)))
+            let inviter = Inviter {
+                identity: device::stranger()?,
+                socket: UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?,
+            };
+            let (started, peer) = start(command, &inviter, patience)?;
+            let mut target = Target::dial(&options, &peer)?;
+            target.inviter = Some(inviter);
+            Ok((target, Some(started)))
         }
     }
 }
 
-fn start(command: &str, patience: Duration) -> Result<(Started, tom_engine::Peer)> {
-    let inviter = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?;
-    let identity = inspect("identity", &json!({ "seed": device::stranger()?.seed }))?;
+fn start(
+    command: &str,
+    inviter: &Inviter,
+    patience: Duration,
+) -> Result<(Started, tom_engine::Peer)> {
+    let identity = inspect("identity", &json!({ "seed": inviter.identity.seed }))?;
     let address = identity["address"].as_str().context("no address")?;
-    let invite = format!("tom://{address}@{}", inviter.local_addr()?);
+    let invite = format!("tom://{address}@{}", inviter.socket.local_addr()?);
     // The socket closes at once, which leaves its port free for the node.
     let place = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
     let command = command.replace("{listen}", &place.to_string());
@@ -131,10 +138,7 @@ fn start(command: &str, patience: Duration) -> Result<(Started, tom_engine::Peer
         .stdout(Stdio::piped())
         .spawn()
         .with_context(|| format!("{program} does not start"))?;
-    let mut started = Started {
-        child,
-        _inviter: inviter,
-    };
+    let mut started = Started { child };
     let output = started.child.stdout.take().context("no output")?;
     let own = first_address(output, address.to_owned()).recv_timeout(patience);
     let own = own.ok().context("it has printed no address")?;

@@ -23,7 +23,7 @@ use crate::craft::Peer;
 use cases::{Case, NotOffered};
 pub(crate) use crypto::stranger;
 use probe::Probe;
-pub(crate) use target::{Options, Target};
+pub(crate) use target::{Inviter, Options, Target};
 
 /// What no case shows.
 pub(crate) const UNSEEN: &str = "\

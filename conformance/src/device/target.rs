@@ -30,6 +30,14 @@ pub(crate) struct Target {
     pub(super) place: SocketAddr,
     /// The socket that the device has dialled. It may hear no other.
     pub(super) dialled: Option<UdpSocket>,
+    /// Set if the tester has started the device.
+    pub(crate) inviter: Option<Inviter>,
+}
+
+/// The maker of a device's invite, and its place.
+pub(crate) struct Inviter {
+    pub(crate) identity: Peer,
+    pub(crate) socket: UdpSocket,
 }
 
 impl Target {
@@ -44,6 +52,7 @@ impl Target {
             device,
             place,
             dialled: None,
+            inviter: None,
         }
     }
 
@@ -88,6 +97,16 @@ impl Target {
 
     pub(super) fn takes_strangers(&self) -> bool {
         !self.options.is_only_peer
+    }
+
+    /// The inviter's end of the way to the device, where the device's dials so far are waiting.
+    pub(super) fn inviter(&self) -> Result<Option<(Peer, Wire)>> {
+        let Some(Inviter { identity, socket }) = &self.inviter else {
+            return Ok(None);
+        };
+        socket.connect(self.place)?;
+        socket.set_read_timeout(Some(POLL))?;
+        Ok(Some((identity.clone(), Wire::Udp(socket.try_clone()?))))
     }
 
     pub(super) fn wire(&self) -> Result<Wire> {

@@ -1,6 +1,7 @@
 //! The cases. Each starts on a new link, and cites only rules whose break would fail it.
 
 mod counters;
+mod crowd;
 mod engine;
 mod forwarding;
 mod fragments;
@@ -32,7 +33,7 @@ pub(super) struct Case {
 impl Case {
     /// It runs alone, when all others are over.
     pub(super) fn is_last(&self) -> bool {
-        self.name == engine::NAME
+        [engine::NAME, crowd::NAME].contains(&self.name)
     }
 
     pub(super) fn title(&self) -> String {
@@ -71,6 +72,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static Case> {
         forwarding::CASES,
         timers::CASES,
         engine::CASES,
+        crowd::CASES,
     ];
     families.into_iter().flatten()
 }

@@ -1,0 +1,44 @@
+//! Many strangers link to the device. Spec: client, "Step 4: links".
+
+use anyhow::{Context, Result};
+
+use super::{Case, NotOffered, case, needs};
+use crate::device::clock::SECOND;
+use crate::device::crypto::stranger;
+use crate::device::probe::{LONG_FRAMES, Probe};
+
+pub(super) const CASES: &[Case] = &[case(NAME, "OVL-15", dialled_link_stays)];
+pub(super) const NAME: &str = "crowd/dialled-link-stays";
+
+/// More than the 64 that the chapter on clients suggests.
+const STRANGERS: usize = 100;
+
+/// The maker of the device's invite answers its latest dial.
+fn link_inviter<'a>(probe: &Probe<'a>) -> Result<Probe<'a>> {
+    let inviter = probe.target.inviter()?;
+    let (identity, wire) = inviter.ok_or(NotOffered("the tester has not invited it"))?;
+    let mut inviter = Probe::new(probe.target, identity, wire);
+    inviter.idle(SECOND / 2)?;
+    let init = inviter.inits().pop();
+    let is_linked = init.is_some_and(|init| inviter.accept(&init).is_ok());
+    needs(is_linked, "it is not dialling its inviter")?;
+    inviter.greet(LONG_FRAMES)?;
+    Ok(inviter)
+}
+
+fn dialled_link_stays(probe: &mut Probe<'_>) -> Result<()> {
+    let mut inviter = link_inviter(probe)?;
+    let mut crowd = Vec::new();
+    while crowd.len() < STRANGERS {
+        // A device without room may refuse the rest.
+        let Ok(link) = Probe::linked(probe.target, stranger()?) else {
+            break;
+        };
+        crowd.push(link);
+    }
+    let when = format!(
+        "on the link that it has dialled, after {} strangers have linked",
+        crowd.len()
+    );
+    inviter.round_trip().context(when)
+}
