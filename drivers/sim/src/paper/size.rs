@@ -83,9 +83,8 @@ const STRANGERS: &[Measure] = &[
     DELAY
         .limits(&[2.0, 3.0, 4.0, 5.0])
         .baseline_0_1(&[2.3, 6.4, 13.5]),
-    // Each message here is a first one, and so takes two ways. Spec RNG-42.
     BYTES
-        .limits(&[31.0, 38.0, 45.0, 60.0])
+        .limits(&[25.0, 35.0, 45.0, 60.0])
         .baseline_0_1(&[153.0, 306.0, 472.0]),
     FIRST_TRY.limits(&[0.99, 0.98, 0.97, 0.93]),
     DELIVERED.limits(&[0.99; 4]),
