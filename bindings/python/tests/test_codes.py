@@ -95,7 +95,8 @@ class Codes(Provoking):
             running.send_signal(signal.SIGSTOP)
             filling = self.repeat(lambda _: topic.publish(bytes(16_000), timeout=MOMENT), 5_000)
             await self.assert_code(filling, "busy", retry=True)
-            waiting = asyncio.ensure_future(topic.publish(bytes(16_000), timeout=PATIENCE))
+            # The sender's retry timers make room for a few at any moment, but not for so many.
+            waiting = asyncio.gather(*(topic.publish(bytes(16_000), timeout=PATIENCE) for _ in range(64)))
             await asyncio.sleep(MOMENT)
             self.assertFalse(waiting.done())
             running.send_signal(signal.SIGCONT)
