@@ -13,6 +13,7 @@ use crate::craft::inspect;
 use crate::device::{self, Inviter, Options, Target, Verdict};
 use crate::judge::{Diff, Status};
 use crate::output::remark;
+use crate::profile::ProfileV2;
 use crate::run::{Outcome, Support, Tally};
 
 const ADDRESS_LEN: usize = 63;
@@ -55,6 +56,9 @@ impl Drop for Started {
 /// Adds the cases of `device` to a run.
 pub(super) fn test(tally: &mut Tally<'_>, node: &RealNode) {
     let mut names = Vec::from_iter(device::cited().into_iter().map(|(name, _)| name));
+    if tally.asked.v2() != Some(ProfileV2::Client) {
+        names.retain(|name| !name.ends_with(device::CLIENT_CASE));
+    }
     names.retain(|name| tally.admits(tally.plan.names(name) || tally.plan.names_area(&area(name))));
     if names.is_empty() {
         return;

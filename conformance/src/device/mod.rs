@@ -20,6 +20,7 @@ mod wire;
 use anyhow::Result;
 
 use crate::craft::Peer;
+pub(crate) use cases::CLIENT_CASE;
 use cases::{Case, NotOffered};
 pub(crate) use crypto::stranger;
 use probe::Probe;

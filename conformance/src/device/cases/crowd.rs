@@ -7,8 +7,9 @@ use crate::device::clock::SECOND;
 use crate::device::crypto::stranger;
 use crate::device::probe::{LONG_FRAMES, Probe};
 
-pub(super) const CASES: &[Case] = &[case(NAME, "OVL-15", dialled_link_stays)];
-pub(super) const NAME: &str = "crowd/dialled-link-stays";
+/// Only the chapter on clients asks for this. Other nodes may close any link but a neighbour's (OVL-15).
+pub(super) const CASES: &[Case] = &[case(NAME, "", dialled_link_stays)];
+pub(crate) const NAME: &str = "crowd/dialled-link-stays";
 
 /// More than the 64 that the chapter on clients suggests.
 const STRANGERS: usize = 100;

@@ -19,6 +19,8 @@ use super::crypto::stranger;
 use super::probe::Probe;
 use crate::craft::Peer;
 
+pub(crate) use crowd::NAME as CLIENT_CASE;
+
 type Play = fn(&mut Probe<'_>) -> Result<()>;
 
 pub(super) struct Case {
