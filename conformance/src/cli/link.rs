@@ -84,7 +84,10 @@ fn add(tally: &mut Tally<'_>, name: &str, rules: &str, verdict: Verdict) {
     let diff = match verdict {
         Verdict::Passed => None,
         // Like a case of another profile, it is about something that the node does not offer.
-        Verdict::Skipped(_) => return,
+        Verdict::Skipped(why) => {
+            remark!("not tested: {name}: {why}");
+            return;
+        }
         Verdict::Failed(why) => Some(Diff::new("the link", "what its rules say", why)),
         Verdict::NoLink(why) => Some(Diff::new("the node", "a link", why)),
     };
@@ -116,7 +119,7 @@ fn find(node: &RealNode, patience: Duration) -> Result<(Target, Option<Started>)
             };
             let (started, peer) = start(command, &inviter, patience)?;
             let mut target = Target::dial(&options, &peer)?;
-            target.inviter = Some(inviter);
+            target.inviter = command.contains("{invite}").then_some(inviter);
             Ok((target, Some(started)))
         }
     }

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result};
 
-use super::{Case, NotOffered, case, needs};
+use super::{Case, NotOffered, case};
 use crate::device::clock::SECOND;
 use crate::device::crypto::stranger;
 use crate::device::probe::{LONG_FRAMES, Probe};
@@ -21,8 +21,7 @@ fn link_inviter<'a>(probe: &Probe<'a>) -> Result<Probe<'a>> {
     let mut inviter = Probe::new(probe.target, identity, wire);
     inviter.idle(SECOND / 2)?;
     let init = inviter.inits().pop();
-    let is_linked = init.is_some_and(|init| inviter.accept(&init).is_ok());
-    needs(is_linked, "it is not dialling its inviter")?;
+    inviter.accept(&init.context("it has never dialled the maker of its invite")?)?;
     inviter.greet(LONG_FRAMES)?;
     Ok(inviter)
 }
