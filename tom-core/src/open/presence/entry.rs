@@ -84,6 +84,8 @@ pub(super) struct Entry {
     pub(super) source: [u8; 8],
     /// One bit for each leaf that is to be sent it.
     pub(super) unsent: u8,
+    /// One bit for each leaf that has it as it is, and need not get it when it first gets all entries.
+    pub(super) shared: u8,
     /// The hours for which this member has not observed its handle.
     pub(super) astray: u8,
     /// The version of its stored record, or 0 if it has none.
@@ -105,6 +107,7 @@ impl Entry {
             made,
             source,
             unsent: 0,
+            shared: 0,
             astray: 0,
             stored: 0,
         }

@@ -19,10 +19,21 @@ const PAUSE: Span = Span::from_secs(2);
 /// The hours between two full copies to a leaf, and until an entry that is not observed goes. Spec PRS-11, PRS-12.
 const HOURS: u8 = 6;
 
+#[derive(Clone, Copy, Debug)]
+struct Leaf {
+    link: LinkRef,
+    /// When it gets all entries.
+    due: Instant,
+    /// It has not got all entries yet.
+    is_new: bool,
+    /// It has sent an entry, so it is ready to take this node's.
+    is_observer: bool,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct Observer {
-    /// The link to each leaf, and when it gets all entries. Its place here is its bit in `Entry::unsent`.
-    leaf_set: [Option<(LinkRef, Instant)>; 4],
+    /// A leaf's place here is its bit in `Entry::unsent` and `Entry::shared`.
+    leaf_set: [Option<Leaf>; 4],
     /// Nothing is sent before this moment.
     pause: Instant,
     /// When entries are next checked for their age.
@@ -122,15 +133,18 @@ impl Attendance<'_> {
             .filter(|entry| entry.key == told.key)?;
         let changed = entry.update(told, leaf_sector, cx.now, today);
         if changed {
-            entry.unsent = 0b1111;
+            (entry.unsent, entry.shared) = (0b1111, 0);
             persist(cx, entry);
             self.state.wake_by(self.state.observer.pause.max(cx.now));
         }
-        let mut places = self.state.observer.leaf_set.iter();
-        if entry.frame() == *told
-            && let Some(n) = places.position(|place| place.is_some_and(|(at, _)| Some(at) == from))
-        {
-            entry.unsent &= !(1 << n);
+        for (n, place) in self.state.observer.leaf_set.iter_mut().enumerate() {
+            if let Some(leaf) = place.as_mut().filter(|leaf| Some(leaf.link) == from) {
+                leaf.is_observer |= told.days > 0;
+                if entry.frame() == *told {
+                    entry.unsent &= !(1 << n);
+                    entry.shared |= 1 << n;
+                }
+            }
         }
         if changed {
             // The oldest entries are sent first, so a busy one must not keep its place.
@@ -173,17 +187,25 @@ impl Attendance<'_> {
             .plus(Span::from_millis(ring.rules.epoch.as_millis() / 2));
         let places = &mut self.state.observer.leaf_set;
         for place in places.iter_mut() {
-            place.take_if(|(old, _)| ring.sight().leaf_set_links().all(|(at, _)| at != *old));
+            place.take_if(|old| ring.sight().leaf_set_links().all(|(at, _)| at != old.link));
         }
         for (at, _) in ring.sight().leaf_set_links() {
-            if places.iter().flatten().all(|(old, _)| *old != at)
+            if places.iter().flatten().all(|old| old.link != at)
                 && let Some((n, free)) = places
                     .iter_mut()
                     .enumerate()
                     .find(|(_, place)| place.is_none())
             {
-                self.entries.for_each_mut(|entry| entry.unsent &= !(1 << n));
-                *free = Some((at, due));
+                self.entries.for_each_mut(|entry| {
+                    entry.unsent &= !(1 << n);
+                    entry.shared &= !(1 << n);
+                });
+                *free = Some(Leaf {
+                    link: at,
+                    due,
+                    is_new: true,
+                    is_observer: false,
+                });
                 self.state.wake = self.state.wake.min(due);
             }
         }
@@ -199,19 +221,21 @@ impl Attendance<'_> {
             return;
         };
         for (n, place) in self.state.observer.leaf_set.iter_mut().enumerate() {
-            let Some((at, due)) = place
+            let Some(leaf) = place
                 .as_mut()
-                .filter(|(at, _)| cx.out.link_is(*at, |link| link.has_roles()))
+                .filter(|leaf| cx.out.link_is(leaf.link, |link| link.has_roles()))
             else {
                 continue;
             };
-            let (all, bit, mut left) = (*due <= cx.now, 1 << n, BATCH);
-            if all {
-                *due = cx.now.plus(HOUR.times(HOURS.into()));
-            }
+            let (all, bit, mut left) = (leaf.due <= cx.now, 1 << n, BATCH);
             self.entries.for_each_mut(|entry| {
-                if (all || entry.unsent & bit != 0) && arc.contains(entry.handle) {
-                    let sent = left > 0 && send(cx, ring, *at, RoleFrame::Presence(entry.frame()));
+                let is_shared = leaf.is_new && entry.shared & bit != 0;
+                if (all && !is_shared || entry.unsent & bit != 0) && arc.contains(entry.handle) {
+                    let frame = RoleFrame::Presence(entry.frame());
+                    let sent = left > 0 && send(cx, ring, leaf.link, frame);
+                    if sent && leaf.is_observer {
+                        entry.shared |= bit;
+                    }
                     (entry.unsent, left) = if sent {
                         (entry.unsent & !bit, left - 1)
                     } else {
@@ -219,13 +243,17 @@ impl Attendance<'_> {
                     };
                 }
             });
+            if all {
+                (leaf.due, leaf.is_new) = (cx.now.plus(HOUR.times(HOURS.into())), false);
+            }
             if left < BATCH {
                 self.state.observer.pause = cx.now.plus(PAUSE);
             }
-            self.state.wake =
-                self.state
-                    .wake
-                    .min(if left == 0 { cx.now.plus(PAUSE) } else { *due });
+            self.state.wake = self.state.wake.min(if left == 0 {
+                cx.now.plus(PAUSE)
+            } else {
+                leaf.due
+            });
         }
     }
 

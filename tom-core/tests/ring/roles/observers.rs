@@ -261,6 +261,32 @@ fn a_new_leaf_gets_all_entries_four_at_a_time_and_again_after_six_hours() {
     assert_eq!(seconds(&stage).len(), 20);
 }
 
+/// PRS-11.
+#[test]
+fn a_new_leaf_gets_what_it_already_has_only_after_six_hours() {
+    let mut stage = small_ring(32);
+    stage.join(2, &[1]);
+    stage.run(10_000);
+    let times = |stage: &Stage, owner| stage.shown(owner).iter().filter(|it| it.1 == 2).count();
+    // Until the leaf has sent an entry, it may be dropping those of this node.
+    assert!(calls(&mut stage, 10, TODAY));
+    stage.run(10_000);
+    let known = Presence {
+        first: TODAY,
+        days: 1,
+        ..present(11)
+    };
+    stage.show(2, known);
+    assert!(calls(&mut stage, 12, TODAY));
+    stage.run(10_000);
+    assert_eq!(times(&stage, 12), 1);
+    stage.clear();
+    stage.run(10 * MINUTE);
+    assert_eq!([10, 11, 12].map(|it| times(&stage, it)), [1, 0, 0]);
+    stage.run(6 * HOUR);
+    assert_eq!([10, 11, 12].map(|it| times(&stage, it)), [2, 1, 1]);
+}
+
 /// PRS-12.
 #[test]
 fn evidence_and_entries_are_forgotten_after_forty_days() {
