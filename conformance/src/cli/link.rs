@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow};
 use serde_json::json;
 
-use crate::craft::inspect;
+use crate::craft::{Peer, inspect};
 use crate::device::{self, Inviter, Options, Target, Verdict};
 use crate::judge::{Diff, Status};
 use crate::output::remark;
@@ -57,7 +57,7 @@ impl Drop for Started {
 pub(super) fn test(tally: &mut Tally<'_>, node: &RealNode) {
     let mut names = Vec::from_iter(device::cited().into_iter().map(|(name, _)| name));
     if tally.asked.v2() != Some(ProfileV2::Client) {
-        names.retain(|name| !name.ends_with(device::CLIENT_CASE));
+        names.retain(|name| !device::CLIENT_CASES.iter().any(|it| name.ends_with(it)));
     }
     names.retain(|name| tally.admits(tally.plan.names(name) || tally.plan.names_area(&area(name))));
     if names.is_empty() {
@@ -116,6 +116,7 @@ fn find(node: &RealNode, patience: Duration) -> Result<(Target, Option<Started>)
             let inviter = Inviter {
                 identity: device::stranger()?,
                 socket: UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?,
+                relay: UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?,
             };
             let (started, peer) = start(command, &inviter, patience)?;
             let mut target = Target::dial(&options, &peer)?;
@@ -125,14 +126,26 @@ fn find(node: &RealNode, patience: Duration) -> Result<(Target, Option<Started>)
     }
 }
 
+fn address_of(peer: &Peer) -> Result<String> {
+    let identity = inspect("identity", &json!({ "seed": peer.seed }))?;
+    let address = identity["address"].as_str().context("no address")?;
+    Ok(address.to_owned())
+}
+
 fn start(
     command: &str,
     inviter: &Inviter,
     patience: Duration,
 ) -> Result<(Started, tom_engine::Peer)> {
-    let identity = inspect("identity", &json!({ "seed": inviter.identity.seed }))?;
-    let address = identity["address"].as_str().context("no address")?;
-    let invite = format!("tom://{address}@{}", inviter.socket.local_addr()?);
+    let [maker, relay] = [
+        address_of(&inviter.identity)?,
+        address_of(&device::stranger()?)?,
+    ];
+    let invite = format!(
+        "tom://{maker}@{}?via={relay}@{}",
+        inviter.socket.local_addr()?,
+        inviter.relay.local_addr()?
+    );
     // The socket closes at once, which leaves its port free for the node.
     let place = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
     let command = command.replace("{listen}", &place.to_string());
@@ -147,21 +160,23 @@ fn start(
         .with_context(|| format!("{program} does not start"))?;
     let mut started = Started { child };
     let output = started.child.stdout.take().context("no output")?;
-    let own = first_address(output, address.to_owned()).recv_timeout(patience);
+    let own = first_address(output, [maker, relay]).recv_timeout(patience);
     let own = own.ok().context("it has printed no address")?;
     let peer = tom_engine::Peer::parse(&format!("{own}@{place}"));
     Ok((started, peer.map_err(|why| anyhow!("{own}: {why}"))?))
 }
 
-/// Yields the first address in a node's output that is not its inviter's. Reads on, so that the node never blocks.
-fn first_address(output: impl Read + Send + 'static, inviter: String) -> Receiver<String> {
+/// Yields the first address in a node's output that is not from its invite. Reads on, so that the node never blocks.
+fn first_address(output: impl Read + Send + 'static, invited: [String; 2]) -> Receiver<String> {
     let (sender, receiver) = channel();
     std::thread::spawn(move || {
         for line in BufReader::new(output).split(b'\n').map_while(Result::ok) {
             let line = String::from_utf8_lossy(&line);
             let mut words = line.split(|it: char| !it.is_ascii_alphanumeric());
-            let is_own =
-                |it: &&str| it.starts_with("tom1") && it.len() == ADDRESS_LEN && *it != inviter;
+            let is_own = |it: &&str| {
+                let is_address = it.starts_with("tom1") && it.len() == ADDRESS_LEN;
+                is_address && invited.iter().all(|other| other != it)
+            };
             if let Some(address) = words.find(is_own) {
                 let _only_the_first_is_read = sender.send(address.to_owned());
             }

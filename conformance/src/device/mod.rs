@@ -20,7 +20,7 @@ mod wire;
 use anyhow::Result;
 
 use crate::craft::Peer;
-pub(crate) use cases::CLIENT_CASE;
+pub(crate) use cases::CLIENT_CASES;
 use cases::{Case, NotOffered};
 pub(crate) use crypto::stranger;
 use probe::Probe;

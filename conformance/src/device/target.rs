@@ -38,6 +38,8 @@ pub(crate) struct Target {
 pub(crate) struct Inviter {
     pub(crate) identity: Peer,
     pub(crate) socket: UdpSocket,
+    /// The place of the relay that the invite names. It never answers.
+    pub(crate) relay: UdpSocket,
 }
 
 impl Target {
@@ -101,7 +103,10 @@ impl Target {
 
     /// The inviter's end of the way to the device, where the device's dials so far are waiting.
     pub(super) fn inviter(&self) -> Result<Option<(Peer, Wire)>> {
-        let Some(Inviter { identity, socket }) = &self.inviter else {
+        let Some(Inviter {
+            identity, socket, ..
+        }) = &self.inviter
+        else {
             return Ok(None);
         };
         socket.connect(self.place)?;

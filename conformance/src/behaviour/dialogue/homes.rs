@@ -14,6 +14,7 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "homes", "client", since V0
     links_stands_for_yes: "RNG-18",
     bye_ends_one: "RNG-7",
     stranger_cannot_make_itself_one: "OVL-10 RNG-18",
+    relay_outside_the_ring_is_none: "RNG-1",
     each_gets_links: "RNG-17 RNG-18",
     idle_link_is_closed_but_not_theirs: "OVL-15",
 };
@@ -142,6 +143,24 @@ fn stranger_cannot_make_itself_one(d: &mut Dialogue) -> Result<()> {
         check("OVL-10", count == 1, "an answer to a stranger that asks")?;
     }
     Ok(())
+}
+
+fn relay_outside_the_ring_is_none(d: &mut Dialogue) -> Result<()> {
+    /// The feature of the open network alone.
+    const OPEN: u32 = 0b1;
+    d.start_behind_relays()?;
+    for relay in RELAYS {
+        d.peers[relay].features = OPEN;
+    }
+    d.relays = Some(Relays::without_ring());
+    d.restart_behind_relays()?;
+    let sent = d.sent_within(2 * MINUTE)?;
+    let is_routed = sent.iter().any(|it| [LINKS, ROUTE].contains(&it.ftype));
+    check(
+        "RNG-1",
+        !is_routed,
+        "no LINKS or ROUTE to a relay whose HELLO lacks bit 3",
+    )
 }
 
 fn each_gets_links(d: &mut Dialogue) -> Result<()> {

@@ -1,4 +1,4 @@
-//! Many strangers link to the device. Spec: client, "Step 4: links".
+//! The device dials what its invite names, and keeps that link in a crowd. Spec: client, "Step 4: links".
 
 use anyhow::{Context, Result};
 
@@ -7,9 +7,13 @@ use crate::device::clock::SECOND;
 use crate::device::crypto::stranger;
 use crate::device::probe::{LONG_FRAMES, Probe};
 
-/// Only the chapter on clients asks for this. Other nodes may close any link but a neighbour's (OVL-15).
-pub(super) const CASES: &[Case] = &[case(NAME, "", dialled_link_stays)];
-pub(crate) const NAME: &str = "crowd/dialled-link-stays";
+/// Only the chapter on clients asks for these. Other nodes may close any link but a neighbour's (OVL-15).
+pub(super) const CASES: &[Case] = &[
+    case(NAMES[0], "", relay_is_dialled),
+    case(NAMES[1], "", dialled_link_stays),
+];
+pub(crate) const NAMES: [&str; 2] = ["invite/relay-is-dialled", "crowd/dialled-link-stays"];
+const NOT_INVITED: NotOffered = NotOffered("the tester has not invited it");
 
 /// More than the 64 that the chapter on clients suggests.
 const STRANGERS: usize = 100;
@@ -17,13 +21,22 @@ const STRANGERS: usize = 100;
 /// The maker of the device's invite answers its latest dial.
 fn link_inviter<'a>(probe: &Probe<'a>) -> Result<Probe<'a>> {
     let inviter = probe.target.inviter()?;
-    let (identity, wire) = inviter.ok_or(NotOffered("the tester has not invited it"))?;
+    let (identity, wire) = inviter.ok_or(NOT_INVITED)?;
     let mut inviter = Probe::new(probe.target, identity, wire);
     inviter.idle(SECOND / 2)?;
     let init = inviter.inits().pop();
     inviter.accept(&init.context("it has never dialled the maker of its invite")?)?;
     inviter.greet(LONG_FRAMES)?;
     Ok(inviter)
+}
+
+/// The maker has not answered so far, so only the relay in `via` could lead to it.
+fn relay_is_dialled(probe: &mut Probe<'_>) -> Result<()> {
+    let relay = &probe.target.inviter.as_ref().ok_or(NOT_INVITED)?.relay;
+    relay.set_read_timeout(Some(probe.target.options.patience))?;
+    let dial = relay.recv(&mut [0; 1_500]).ok();
+    dial.map(drop)
+        .context("it has never dialled the relay of its invite")
 }
 
 fn dialled_link_stays(probe: &mut Probe<'_>) -> Result<()> {

@@ -19,7 +19,7 @@ use super::crypto::stranger;
 use super::probe::Probe;
 use crate::craft::Peer;
 
-pub(crate) use crowd::NAME as CLIENT_CASE;
+pub(crate) use crowd::NAMES as CLIENT_CASES;
 
 type Play = fn(&mut Probe<'_>) -> Result<()>;
 
@@ -35,7 +35,7 @@ pub(super) struct Case {
 impl Case {
     /// It runs alone, when all others are over.
     pub(super) fn is_last(&self) -> bool {
-        [engine::NAME, crowd::NAME].contains(&self.name)
+        self.name == engine::NAME || crowd::NAMES.contains(&self.name)
     }
 
     pub(super) fn title(&self) -> String {
