@@ -90,8 +90,6 @@ codes! {
     Unproven = "unproven", FINAL;
     /// A message's life has ended without a proof. It may still have arrived.
     Expired = "expired", RETRY;
-    /// That key is retired, since it was lost or stolen. Get a new invite from its person, and verify it.
-    Retired = "retired", FINAL;
     /// The anchor has no version left.
     LastAnchor = "last_anchor", FINAL;
 
@@ -172,6 +170,10 @@ codes! {
     AwaitsDht = "awaits_dht", FINAL;
     /// The other node is online, but the two NATs need a node that both can reach.
     AwaitsRelay = "awaits_relay", FINAL;
+
+    // New codes come last, since a program may have cast the others to numbers.
+    /// That key is retired, since it was lost or stolen. Get a new invite from its person, and verify it.
+    Retired = "retired", FINAL;
 }
 
 impl fmt::Display for Code {

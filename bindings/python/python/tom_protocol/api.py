@@ -30,7 +30,6 @@ Code: TypeAlias = Literal[
     "node_stopped",
     "unproven",
     "expired",
-    "retired",
     "last_anchor",
     "service_taken",
     "no_provider",
@@ -69,6 +68,7 @@ Code: TypeAlias = Literal[
     "awaits_resume",
     "awaits_dht",
     "awaits_relay",
+    "retired",
 ]
 
 class AcceptRequest(TypedDict):
