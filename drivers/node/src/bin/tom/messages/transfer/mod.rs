@@ -80,6 +80,8 @@ fn describe(transfer: &Transfer) -> String {
     let size = DecimalBytes(transfer.size);
     let name = say::printable(&transfer.name);
     match transfer.files {
+        // A folder that has not been listed yet has no count.
+        0 => name.to_string(),
         1 => format!("{name} ({size})"),
         files => format!("{name} ({files} files, {size})"),
     }

@@ -52,13 +52,15 @@ impl Reach {
     }
 
     fn of(Invite { peer, .. }: &Invite) -> Self {
+        // A guest's gateway, or a tab's relay, may itself be in a private network.
+        let ways = Vec::from_iter(peer.relays().chain([peer.direct()]));
         let ips = || {
-            peer.hosts()
-                .filter_map(|(host, _)| host.parse::<IpAddr>().ok())
+            let hosts = ways.iter().flat_map(|way| way.hosts());
+            hosts.filter_map(|(host, _)| host.parse::<IpAddr>().ok())
         };
         if peer.direct().works_from_outside() {
             Self::Anywhere
-        } else if peer.works_from_outside() {
+        } else if peer.relays().any(|relay| relay.works_from_outside()) {
             Self::ThroughRelay
         } else if ips().any(|ip| AddressKind::of(ip).is_public()) {
             Self::OverIpv6
@@ -257,6 +259,14 @@ mod tests {
             (
                 format!("192.168.1.7:1?via={relay}@a.example:1"),
                 Reach::ThroughRelay,
+            ),
+            (
+                format!("127.0.0.1:1?via={relay}@127.0.0.1:2"),
+                Reach::OwnMachine,
+            ),
+            (
+                format!("127.0.0.1:1?via={relay}@192.168.1.1:2"),
+                Reach::OwnNetwork,
             ),
             ("ann.example:1".into(), Reach::Anywhere),
         ] {
