@@ -123,12 +123,13 @@ impl Checks {
     pub(crate) fn incoming<C: tom_core::crypto::Suite>(
         &mut self,
         node: u32,
+        from: u32,
         now: Time,
         bytes: &[u8],
     ) -> Vec<u32> {
         for (reference, head) in wire::carried(bytes) {
             self.wire.comes(node, now, reference, head.attempt);
-            self.truth.reaches(node, reference, &head);
+            self.truth.reaches(node, from, reference, &head);
         }
         let came = self.proofs.arrive::<C>(node, bytes);
         for number in came.proven {

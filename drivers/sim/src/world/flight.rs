@@ -313,7 +313,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         } = flight;
         if self.checked {
             let bytes = self.payloads.get(payload);
-            let refused = self.checks.incoming::<C>(node, now, bytes);
+            let refused = self.checks.incoming::<C>(node, from, now, bytes);
             if let Some(trace) = &mut self.trace {
                 trace.arrived(now, node, from, flight.under_way, bytes);
             }

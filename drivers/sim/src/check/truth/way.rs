@@ -17,25 +17,31 @@ pub(crate) struct Way {
 }
 
 /// A copy between its sender and its recipient.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct CopyUnderWay {
     /// The number of its message.
     number: u32,
     tried: u8,
-    /// The last node that it reached, and the `hop` that it had there.
-    last_node: Option<u32>,
-    hop: u8,
-    /// The relays that spent no hop on it. Spec RNG-36.
-    leaps: u8,
+    /// The nodes that it has reached, each with the relays before it. A copy can take two ways at once (RNG-42), and
+    /// its `hop` leaves out the relays that leap (RNG-36).
+    reached: Vec<(u32, u8)>,
 }
 
 impl CopyUnderWay {
-    fn note_arrival(&mut self, node: u32, hop: u8) {
-        if hop == self.hop && hop < MAX_HOPS && self.last_node != Some(node) {
-            self.leaps = self.leaps.saturating_add(1);
+    fn relays_before(&self, node: u32) -> Option<u8> {
+        let found = self.reached.iter().find(|(other, _)| *other == node);
+        found.map(|(_, relays)| *relays)
+    }
+
+    /// Returns the relays that it has passed. Its `hop` also counts those on a radio, which are not seen here.
+    fn note_arrival(&mut self, node: u32, from: u32, hop: u8) -> u8 {
+        let seen = self.relays_before(from);
+        let seen = seen.map_or(0, |relays| relays.saturating_add(1));
+        let relays = seen.max(MAX_HOPS.saturating_sub(hop));
+        if self.relays_before(node).is_none() {
+            self.reached.push((node, relays));
         }
-        self.last_node = Some(node);
-        self.hop = hop;
+        relays
     }
 }
 
@@ -75,26 +81,21 @@ impl Truth {
             let under_way = CopyUnderWay {
                 number,
                 tried,
-                last_node: None,
-                hop: MAX_HOPS,
-                leaps: 0,
+                reached: Vec::new(),
             };
             self.copies.insert(copy, under_way);
         }
     }
 
     /// A copy reaches a node, which may be its recipient.
-    pub(crate) fn reaches(&mut self, node: u32, reference: Reference, head: &Head) {
+    pub(crate) fn reaches(&mut self, node: u32, from: u32, reference: Reference, head: &Head) {
         let copy = (reference, head.attempt);
         let Some(under_way) = self.copies.get_mut(&copy) else {
             return;
         };
-        under_way.note_arrival(node, head.hop);
+        let relays = under_way.note_arrival(node, from, head.hop);
         let number = under_way.number;
         let tried = under_way.tried;
-        let relays = MAX_HOPS
-            .saturating_sub(head.hop)
-            .saturating_add(under_way.leaps);
         if let Some(told) = self.get_mut(number).filter(|told| told.to == node) {
             let way = &mut told.way;
             way.arrived = Some(way.arrived.map_or(tried, |before| before.min(tried)));
