@@ -169,6 +169,9 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             // The internet must not flood the air with messages for anybody.
             return None;
         }
+        if router.is_gateway() {
+            self.gateway.note_recipient(router, routed.dst);
+        }
         let due = router.company(&head, envelope.len()).unwrap_or(now);
         let mark = own_mark(router);
         // One mark serves a burst, whose DATAs are shorter with nothing between them.

@@ -13,10 +13,24 @@ const SLEEPER: MeshSettings = SF9.join(true).relay(false).sleeps(true);
 const GATEWAY: MeshSettings = SF9.gateway(true);
 const TIME: u8 = 0x46;
 
-fn guest(number: u16) -> PublicKey {
+fn secret(number: u16) -> [u8; 32] {
     let mut seed = [3; 32];
     seed[..2].copy_from_slice(&number.to_le_bytes());
-    *SoftKeys::from_seed(seed).public()
+    seed
+}
+
+fn guest(number: u16) -> PublicKey {
+    *SoftKeys::from_seed(secret(number)).public()
+}
+
+/// The numbers of two guests with the same short name.
+fn namesakes() -> (u16, u16) {
+    let mut named = std::collections::BTreeMap::new();
+    let mut pairs = (0..u16::MAX).filter_map(|number| {
+        let [a, b, ..] = guest(number).handle().0;
+        Some((named.insert([a, b], number)?, number))
+    });
+    pairs.next().unwrap()
 }
 
 /// Sleepers as a gateway stores them.
@@ -51,6 +65,35 @@ fn a_gateway_keeps_1024_guests_and_the_oldest_makes_room() {
     assert_eq!(guests.len(), 1_024);
     assert!(guests.contains(&air.key(1)));
     assert!(!guests.contains(&guest(0)));
+}
+
+/// SLP-12.
+#[test]
+fn a_forgotten_sleeper_with_the_short_name_of_a_guest_joins_again() {
+    let (known, forgotten) = namesakes();
+    let mut air = Small::row(1, 2, GATEWAY);
+    air.stations[0] = air.station([9; 32], GATEWAY, true);
+    air.stations[1] = air.station(secret(forgotten), SLEEPER, false);
+    let (gateway, sleeper) = (air.key(0), &mut air.stations[1]);
+    sleeper.mesh.pin_gateway(&sleeper.keys, &gateway);
+    air.run(300);
+    air.prove(1, 0, 10, 60);
+    // The node keeps its session, so the sleeper has no other reason to join again.
+    air.stations[0].mesh = air.station([9; 32], GATEWAY, true).mesh;
+    for link in [LinkId(0), LinkId(1)] {
+        let down = Input::Link(LinkEvent::Down { link });
+        air.stations[0].node.handle_input(air.now, down);
+    }
+    let only_known = stored(known..known + 1);
+    air.stations[0].mesh.restore_guests(&only_known);
+    air.run(HOUR);
+    air.send(0, 1, 10);
+    for _ in 0..3 {
+        air.run(HOUR / 2);
+        air.prove(1, 0, 10, 60);
+    }
+    let mut guests = air.stations[0].mesh.guests();
+    assert!(guests.any(|it| *it == guest(forgotten)));
 }
 
 /// SLP-9.
