@@ -160,6 +160,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
                 .gateway
                 .keep_mail(router, &routed, envelope, Back::Node(link), until);
         }
+        router.ways.roster.note_recipient(routed.dst);
         if router.trails.find(routed.reference).is_some() {
             router.ways.forget(routed.dst);
         } else if routed.hop < MAX_HOPS
@@ -168,9 +169,6 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         {
             // The internet must not flood the air with messages for anybody.
             return None;
-        }
-        if router.is_gateway() {
-            self.gateway.note_recipient(router, routed.dst);
         }
         let due = router.company(&head, envelope.len()).unwrap_or(now);
         let mark = own_mark(router);

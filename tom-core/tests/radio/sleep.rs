@@ -23,14 +23,13 @@ fn guest(number: u16) -> PublicKey {
     *SoftKeys::from_seed(secret(number)).public()
 }
 
-/// The numbers of two guests with the same short name.
-fn namesakes() -> (u16, u16) {
+/// The numbers of guests with the same short name.
+fn namesakes() -> impl Iterator<Item = (u16, u16)> {
     let mut named = std::collections::BTreeMap::new();
-    let mut pairs = (0..u16::MAX).filter_map(|number| {
+    (0..u16::MAX).filter_map(move |number| {
         let [a, b, ..] = guest(number).handle().0;
         Some((named.insert([a, b], number)?, number))
-    });
-    pairs.next().unwrap()
+    })
 }
 
 /// Sleepers as a gateway stores them.
@@ -67,10 +66,8 @@ fn a_gateway_keeps_1024_guests_and_the_oldest_makes_room() {
     assert!(!guests.contains(&guest(0)));
 }
 
-/// SLP-12.
-#[test]
-fn a_forgotten_sleeper_with_the_short_name_of_a_guest_joins_again() {
-    let (known, forgotten) = namesakes();
+/// A gateway (0) that has lost its sleeper (1), and has the `known` guests instead.
+fn after_losing(forgotten: u16, known: &[u16]) -> Small {
     let mut air = Small::row(1, 2, GATEWAY);
     air.stations[0] = air.station([9; 32], GATEWAY, true);
     air.stations[1] = air.station(secret(forgotten), SLEEPER, false);
@@ -84,16 +81,51 @@ fn a_forgotten_sleeper_with_the_short_name_of_a_guest_joins_again() {
         let down = Input::Link(LinkEvent::Down { link });
         air.stations[0].node.handle_input(air.now, down);
     }
-    let only_known = stored(known..known + 1);
-    air.stations[0].mesh.restore_guests(&only_known);
+    for &number in known {
+        let guest = stored(number..number + 1);
+        air.stations[0].mesh.restore_guests(&guest);
+    }
     air.run(HOUR);
-    air.send(0, 1, 10);
-    for _ in 0..3 {
+    air
+}
+
+fn report_each_half_hour(air: &mut Small, times: usize) {
+    for _ in 0..times {
         air.run(HOUR / 2);
         air.prove(1, 0, 10, 60);
     }
-    let mut guests = air.stations[0].mesh.guests();
-    assert!(guests.any(|it| *it == guest(forgotten)));
+}
+
+/// SLP-12.
+#[test]
+fn a_forgotten_sleeper_with_the_short_name_of_a_guest_gets_its_command() {
+    let (known, forgotten) = namesakes().next().unwrap();
+    for is_remote in [false, true] {
+        let mut air = after_losing(forgotten, &[known]);
+        let mut owner = 0;
+        if is_remote {
+            owner = air.add(SF9, true);
+            air.wire(0, owner);
+            air.stations[owner].mesh.close(air.now, LinkId(0));
+        }
+        let command = air.send(owner, 1, 10);
+        report_each_half_hour(&mut air, 6);
+        assert!(air.is_proven(owner, command), "{}", air.story(0));
+    }
+}
+
+/// SLP-12.
+#[test]
+fn mail_for_another_namesake_does_not_hide_a_forgotten_sleeper() {
+    let pairs: Vec<_> = namesakes().take(2).collect();
+    let mut air = after_losing(pairs[0].1, &[pairs[0].0, pairs[1].0]);
+    air.send(0, 1, 10);
+    air.run(1);
+    let other = Outgoing::new(guest(pairs[1].1), b"");
+    air.stations[0].node.send_message(air.now, other).unwrap();
+    report_each_half_hour(&mut air, 2);
+    let sleeper = air.key(1);
+    assert!(air.stations[0].mesh.guests().any(|it| *it == sleeper));
 }
 
 /// SLP-9.

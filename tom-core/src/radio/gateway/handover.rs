@@ -215,22 +215,9 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Gateway<N, BYTES, 
         router.hop.launch(routed.id, to, router.now(), is_awake, 0)
     }
 
-    /// An envelope goes on the air for `dst`. If that is a forgotten sleeper, a guest with the same short name would
-    /// keep it from ever being told so. Spec SLP-12.
-    pub(in crate::radio) fn note_recipient(
-        &mut self,
-        router: &Router<N, BYTES, GUESTS>,
-        dst: Handle,
-    ) {
-        let (roster, name) = (&router.ways.roster, Short::of(dst));
-        if roster.get(dst).is_none() && !roster.named(name).is_empty() {
-            self.namesake = Some(name);
-        }
-    }
-
     /// Decides what the ACKs that are about to leave tell their guests. Only now has the node had time to hand
     /// over what it holds. Spec SLP-12.
-    pub(in crate::radio) fn decide_marks(&mut self, router: &mut Router<N, BYTES, GUESTS>) {
+    pub(in crate::radio) fn decide_marks(&self, router: &mut Router<N, BYTES, GUESTS>) {
         let now = router.now();
         let is_leaving =
             |item: &&mut Item| item.lane == Lane::Answers && item.stage == Stage::Queued;
@@ -246,7 +233,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Gateway<N, BYTES, 
                 .any(|guest| self.mailbox.is_under_way(*guest, now))
             {
                 item.mark = Some(Mark::Mail(name));
-            } else if self.namesake.take_if(|it| *it == name).is_some() {
+            } else if router.ways.roster.take_namesake(name) {
                 item.mark = Some(Mark::Stranger(name));
             } else {
                 let is_dismissed = |guest: &&mut Guest| {

@@ -9,7 +9,7 @@ mod rows;
 pub(super) use admission::{on_join, on_leave, on_rejoin};
 pub(super) use roster::{Habit, Roster};
 
-use super::packet::{Short, tag};
+use super::packet::tag;
 use super::queue::NEVER;
 use super::router::Router;
 use crate::time::{Instant, Span};
@@ -29,8 +29,6 @@ pub(super) struct Gateway<const N: usize, const BYTES: usize, const GUESTS: usiz
     rested_at: Instant,
     /// The guest that has last answered its mail, and until when it waits for more.
     lingering: (Handle, Instant),
-    /// A guest's short name that the recipient of an envelope has too, although it is no guest.
-    namesake: Option<Short>,
 }
 
 impl<const N: usize, const BYTES: usize, const GUESTS: usize> Gateway<N, BYTES, GUESTS> {
@@ -41,7 +39,6 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Gateway<N, BYTES, 
             beacon_at,
             rested_at: now,
             lingering: (Handle::NONE, now),
-            namesake: None,
         }
     }
 

@@ -1,5 +1,7 @@
 //! A gateway's guests, and the links that its node has to some of them. Spec: radio, "Gateways".
 
+use core::mem;
+
 use super::rows::{Blank, Rows};
 use crate::api::LinkId;
 use crate::config::MAX_LIFE;
@@ -41,6 +43,8 @@ pub(in crate::radio) struct Guest {
     /// How many envelopes in a row were sent unasked and not proven, and when the last was.
     pub(super) misses: u8,
     pub(super) missed_at: Instant,
+    /// An envelope has come for somebody with the same short name who is no guest.
+    pub(super) has_namesake: bool,
 }
 
 impl Blank for Guest {
@@ -55,6 +59,7 @@ impl Blank for Guest {
         awake_until: Instant::ZERO,
         misses: 0,
         missed_at: Instant::ZERO,
+        has_namesake: false,
     };
 }
 
@@ -148,6 +153,26 @@ impl<const GUESTS: usize> Roster<GUESTS> {
             .filter(|handle| Short::of(*handle) == name)
             .take(4)
             .collect()
+    }
+
+    /// The node has an envelope for `dst`. If that is a forgotten sleeper, a guest with the same short name would keep
+    /// it from ever being told so. Spec SLP-12.
+    pub(in crate::radio) fn note_recipient(&mut self, dst: Handle) {
+        if self.get(dst).is_none()
+            && let Some(guest) = self.first_named(Short::of(dst))
+        {
+            guest.has_namesake = true;
+        }
+    }
+
+    pub(super) fn take_namesake(&mut self, name: Short) -> bool {
+        let mut guests = self.guests.iter_mut();
+        guests.any(|guest| Short::of(guest.handle) == name && mem::take(&mut guest.has_namesake))
+    }
+
+    fn first_named(&mut self, name: Short) -> Option<&mut Guest> {
+        let mut guests = self.guests.iter_mut();
+        guests.find(|guest| Short::of(guest.handle) == name)
     }
 
     /// Finds or adds a guest. Its link gets a number above that of the `channel`.
