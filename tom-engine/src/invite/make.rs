@@ -207,7 +207,8 @@ impl<K: Keys> Network<K> {
             warnings
                 .push("from outside, this invite works for a week, and only with --meet".into());
         } else {
-            let who = if addrs.iter().any(is_public) {
+            let mut kinds = peer.ips_with_relays().into_iter().map(AddressKind::of);
+            let who = if kinds.any(AddressKind::is_public) {
                 "from outside, this invite needs IPv6, and an open firewall unless you swap invites"
             } else {
                 "nobody outside can use this invite"

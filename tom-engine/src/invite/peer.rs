@@ -9,6 +9,7 @@ use core::str::FromStr;
 
 use tom_core::identity::{AddressError, PublicKey};
 
+use super::make::is_open;
 use super::pasted::{joined, pasted};
 
 /// A node's address, and where to dial it.
@@ -238,7 +239,17 @@ impl Peer {
     #[doc(hidden)]
     #[must_use]
     pub fn works_from_outside(&self) -> bool {
-        super::make::is_open(self) || self.relays().next().is_some()
+        // A guest's gateway, or a tab's relay, may itself be in a private network.
+        is_open(self) || self.relays().any(|relay| is_open(&relay))
+    }
+
+    /// Its IP addresses, and those of its relays.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn ips_with_relays(&self) -> Vec<IpAddr> {
+        let ways = self.relays().chain([self.direct()]);
+        let addrs = ways.flat_map(|way| way.literal_addresses());
+        addrs.map(|addr| addr.ip()).collect()
     }
 
     /// Whether it works from another network only through the DHT.

@@ -69,6 +69,8 @@ impl<K: Keys> Peering<'_, K> {
         let is_far = own.iter().any(|it| !it.ip().is_loopback()) && !peer.may_be_near(own);
         if !crate::HAS_RENDEZVOUS
             && peer.needs_board()
+            // Even a private relay may be within reach.
+            && peer.relays().next().is_none()
             && is_far
             && !self.network.links.has(&peer.address)
         {

@@ -176,6 +176,30 @@ fn an_invite_from_behind_a_nat_warns_until_it_can_name_a_relay() {
 }
 
 #[test]
+fn an_invite_warns_unless_its_relay_can_be_dialled_from_outside() {
+    let mut net = Net::new();
+    net.start(1, open().durable(true), remembering());
+    for (place, warning) in [
+        ("192.168.1.1:1", Some("nobody outside")),
+        ("[2a00:1::1]:1", Some("needs IPv6")),
+        ("relay.example:1", None),
+    ] {
+        let relay = format!("{}@{place}", peer(2).address);
+        let request = request::Invite::new().at(vec!["192.168.1.2:1".into(), relay]);
+        let Ok(Reply::Invite(made)) = net.call(1, request) else {
+            panic!("no invite")
+        };
+        let outside = made.warnings.iter().find(|it| it.contains("outside"));
+        assert_eq!(outside.is_some(), warning.is_some(), "{outside:?}");
+        assert!(
+            outside
+                .zip(warning)
+                .is_none_or(|(it, part)| it.contains(part))
+        );
+    }
+}
+
+#[test]
 fn an_invite_names_a_stable_address_in_place_of_a_temporary_one_or_warns() {
     let mut net = Net::new();
     net.start(1, open(), remembering());

@@ -1,7 +1,6 @@
 //! `--meet`: asks the user once, tells a running node, and says how the search for somebody stands.
 
 use std::io::{self, IsTerminal};
-use std::net::IpAddr;
 use std::time::Duration;
 
 use serde_json::json;
@@ -28,8 +27,8 @@ Meet through the DHT from now on? [y/N]";
 
 /// Whether an invite is meant for other machines, and names nothing that works from another network.
 pub(crate) fn is_needed_for(invite: &Invite) -> bool {
-    let is_loopback = |host: &str| host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback());
-    !invite.peer.works_from_outside() && invite.peer.hosts().any(|(host, _)| !is_loopback(host))
+    let ips = invite.peer.ips_with_relays();
+    !invite.peer.works_from_outside() && ips.iter().any(|ip| !ip.is_loopback())
 }
 
 /// Asks a person who has not decided yet, and saves the answer. A script is never asked.

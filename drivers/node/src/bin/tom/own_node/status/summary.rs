@@ -52,19 +52,14 @@ impl Reach {
     }
 
     fn of(Invite { peer, .. }: &Invite) -> Self {
-        // A guest's gateway, or a tab's relay, may itself be in a private network.
-        let ways = Vec::from_iter(peer.relays().chain([peer.direct()]));
-        let ips = || {
-            let hosts = ways.iter().flat_map(|way| way.hosts());
-            hosts.filter_map(|(host, _)| host.parse::<IpAddr>().ok())
-        };
+        let ips = peer.ips_with_relays();
         if peer.direct().works_from_outside() {
             Self::Anywhere
-        } else if peer.relays().any(|relay| relay.works_from_outside()) {
+        } else if peer.works_from_outside() {
             Self::ThroughRelay
-        } else if ips().any(|ip| AddressKind::of(ip).is_public()) {
+        } else if ips.iter().any(|ip| AddressKind::of(*ip).is_public()) {
             Self::OverIpv6
-        } else if ips().all(|ip| ip.is_loopback()) {
+        } else if ips.iter().all(IpAddr::is_loopback) {
             Self::OwnMachine
         } else {
             Self::OwnNetwork
