@@ -258,6 +258,15 @@ fn an_owned_topic_takes_publications_only_with_its_owners_grant() {
 }
 
 #[test]
+fn the_owner_of_a_topic_may_write_its_own_name() {
+    let ann = Person::new("ann", &["--name", "Ann"]);
+    let ben = Person::new("ben", &["--seed", &ann.node.peer]);
+    let reader = ben.start(&["sub", &format!("news@{}", ann.node.address())]);
+    ann.ok(&["pub", "news@Ann", "mine", "--wait", "60"]);
+    assert_eq!(reader.next().unwrap()["text"], "mine");
+}
+
+#[test]
 fn an_mcp_client_posts_reads_and_publishes() {
     let (ann, ben) = club();
     let [author, reader] = [&ann, &ben].map(|person| person.start(&["mcp"]).initialized());

@@ -71,6 +71,20 @@ fn two_people_chat_each_over_their_running_node() {
 }
 
 #[test]
+fn a_message_without_a_proof_has_a_code() {
+    let dir = Dir::new("send-code");
+    let send = ["--json", "send", SOMEBODY, "anybody?", "--wait", "1"];
+    let out = tom()
+        .args(["--data", dir.text()])
+        .args(send)
+        .output()
+        .unwrap();
+    let line: serde_json::Value = serde_json::from_slice(&out.stdout).unwrap();
+    assert_eq!(out.status.code(), Some(3), "{line}");
+    assert_eq!(line["code"], "unproven");
+}
+
+#[test]
 fn a_chat_without_a_node_is_one_and_says_what_is_not_proven() {
     let dir = Dir::new("chat-alone");
     let mut chat = tom()

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::Context;
 use clap::{Args, value_parser};
 use serde_json::json;
-use tom::api::{Id, reply, request};
+use tom::api::{Code, Id, reply, request};
 use tom::local_api::answers::{Delivery, Version};
 use tom::{Outgoing, local_api};
 
@@ -316,8 +316,18 @@ fn report(common: &Common, outcome: &Outcome, no_wait: bool) -> u8 {
         afterwards,
     } = outcome;
     let id = &delivery.id;
+    let has_ended = delivery.state == tom::MessageState::Expired.name();
     if common.json {
-        say::line(delivery);
+        let mut json = delivery.json.clone();
+        if !delivery.delivered && !no_wait {
+            let code = if has_ended {
+                Code::Expired
+            } else {
+                Code::Unproven
+            };
+            add_fields(&mut json, json!({ "code": code }));
+        }
+        say::line(json);
     } else if delivery.delivered {
         say::line(format_args!(
             "delivered in {} ms, message {id}",
@@ -328,7 +338,6 @@ fn report(common: &Common, outcome: &Outcome, no_wait: bool) -> u8 {
     } else {
         let (state, meaning) = say::progress(&delivery.state, *carriers, delivery.holders > 0);
         let kept = say::kept(delivery.holders);
-        let has_ended = delivery.state == tom::MessageState::Expired.name();
         let afterwards = if has_ended {
             "it is not sent again"
         } else {

@@ -530,7 +530,24 @@ fn wrong(why: impl ToString) -> anyhow::Error {
 #[cfg(feature = "cli")]
 pub(crate) async fn service(common: &Common, text: &str) -> anyhow::Result<String> {
     Ok(match text.split_once('@') {
-        Some((name, owner)) => format!("{name}@{}", find(common, owner).await?.address),
+        Some((name, owner)) => format!("{name}@{}", find_owner(common, owner).await?),
         None => text.to_owned(),
     })
+}
+
+/// The user may own it too. Their own name comes after the names that they have given, and before those that others claim.
+#[cfg(feature = "cli")]
+async fn find_owner(common: &Common, text: &str) -> anyhow::Result<String> {
+    if certain(&common.dir()?, text)?.is_none()
+        && let Some(mut node) = Connection::find(common).await?
+    {
+        let status = node.status().await?;
+        if status
+            .name
+            .is_some_and(|name| name.to_lowercase() == text.to_lowercase())
+        {
+            return Ok(status.address);
+        }
+    }
+    Ok(find(common, text).await?.address.to_string())
 }
