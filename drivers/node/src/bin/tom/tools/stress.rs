@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use tom::api::{Event, request};
 
 use super::trace;
-use crate::shared::control::{Answer, Connection, Request};
+use crate::shared::control::{Answer, Connection, Request, patience};
 use crate::shared::host::Host;
 use crate::shared::output::say;
 use crate::shared::people::who;
@@ -199,6 +199,10 @@ async fn phases(args: &StressArgs, host: &Host, to: String) -> anyhow::Result<(P
         Duration::from_secs(args.wait.min(TRIAL_SECS)),
     )
     .await;
+    if matches!(trial, Ok(None)) {
+        // The trial ends just before it would explain itself, and the next message would wait as long again.
+        patience::say_once(patience::PROOF);
+    }
     if !matches!(trial, Ok(Some(_))) {
         message = on_port(None);
     }
