@@ -30,7 +30,7 @@ var (
 	ErrRecipient = errors.New("tom: the recipient is invalid, or the sender itself")
 	ErrTooLong   = errors.New("tom: the message is too long")
 	ErrBusy      = errors.New("tom: too many messages await their proof")
-	ErrExpired   = errors.New("tom: no proof came in time; the message may still have arrived")
+	ErrExpired   = errors.New("tom: no proof has come; the message may still have arrived")
 )
 
 // An outgoing is a message that awaits its proof.

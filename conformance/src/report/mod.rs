@@ -28,7 +28,7 @@ pub(crate) use verdict::{Grade, Verdict};
 
 /// What a report says if only the conformance port was tested.
 const LINK_UNTESTED: &str = "The link was not tested, so this node may be unable to reach any other. \
-    For the whole verdict, add `--node` or `--device`.";
+    The whole verdict needs `--node` or `--device`, and a run that does not stop early.";
 
 /// How the cases of one area came out.
 pub(crate) type Row = BTreeMap<Status, usize>;

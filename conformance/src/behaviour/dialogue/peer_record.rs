@@ -73,7 +73,7 @@ fn it_is_renewed_and_sent_in_each_epoch(d: &mut Dialogue) -> Result<()> {
             let record = require(
                 "OVL-21",
                 record,
-                &format!("a KEEP to {whom} in each network epoch"),
+                &format!("a KEEP to {whom} at least every ten minutes"),
             )?;
             check(
                 "OVL-4",

@@ -102,9 +102,8 @@ fn cookies(probe: &mut Probe<'_>) -> Result<()> {
     for _ in 0..2 {
         let cookie = send_cookie(probe, sid, DIFFICULTY)?;
         // It may wait for its next retransmission.
-        let init2 = probe.wait_for("INIT2 for a valid COOKIE", 3 * SECOND, |it| {
-            init2_with(it, &cookie)
-        })?;
+        let what = "INIT2 for a valid COOKIE (after one for another handshake, and one with a difficulty over 20)";
+        let init2 = probe.wait_for(what, 3 * SECOND, |it| init2_with(it, &cookie))?;
         ensure!(
             init2[1..INIT_LEN] == init[1..],
             "its INIT2 encloses another INIT"
@@ -122,7 +121,20 @@ fn cookies(probe: &mut Probe<'_>) -> Result<()> {
         init2_with(probe, &third).is_none(),
         "it followed a third COOKIE"
     );
+    let next = probe.watch(8 * SECOND, next_after_init2)?;
+    ensure!(
+        next != Some(init),
+        "after its INIT2 it repeats the plain INIT, which a busy peer never answers"
+    );
     Ok(())
+}
+
+/// The first handshake packet after the newest INIT2: a repeat, or a new handshake.
+fn next_after_init2(probe: &Probe<'_>) -> Option<Vec<u8>> {
+    let is_knock = |it: &&Vec<u8>| matches!(it.first(), Some(&(INIT | INIT2)));
+    let knocks = probe.packets.iter().filter(is_knock);
+    let newest = knocks.clone().rfind(|it| it[0] == INIT2)?;
+    knocks.skip_while(|it| *it != newest).nth(1).cloned()
 }
 
 /// Plays on a link on which the device's key compares with the tester's in this way.
