@@ -2,8 +2,9 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 
+use portable_atomic::AtomicU64;
 use tom_core::time::Instant;
 use tom_engine::WRITE_TIMEOUT;
 use tom_engine::api::RequestError;
