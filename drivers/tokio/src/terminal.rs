@@ -1,6 +1,6 @@
 //! Keeps other people's text from controlling a terminal.
 //!
-//! It is public only for the command, which is not optimised, and may change in any release.
+//! It is public only for the command, which is hardly optimised, and may change in any release.
 
 /// Whether it is a control character, or changes the direction of the text.
 pub fn steers_terminal(c: char) -> bool {

@@ -11,7 +11,7 @@
 //! | `update` | what an event of the node means for conversations |
 //! | `lines` | a chat's own lines, and how far they have come |
 //!
-//! It is public only for the command, which is not optimised, and may change in any release.
+//! It is public only for the command, which is hardly optimised, and may change in any release.
 
 mod delivery;
 mod entry;

@@ -1,6 +1,6 @@
 //! A client's end of a connection: it writes requests and reads answers, one line of JSON each.
 //!
-//! The command is not optimised, so its work for each byte is done here. A generic or `async` function would be
+//! The command is hardly optimised, so its work for each byte is done here. A generic or `async` function would be
 //! compiled in the command after all.
 
 use std::collections::BTreeMap;
