@@ -122,7 +122,8 @@ mod safety_number;
 #[doc(hidden)]
 pub mod saved;
 mod services;
-mod sorted;
+#[doc(hidden)]
+pub mod sorted;
 mod spool;
 mod store_key;
 mod streams;

@@ -1,7 +1,7 @@
 //! What this build contains. `packages/build` sets the two flags.
 //!
 //! They are not Cargo features, because they take something away. They are constants, so every build checks all the
-//! code, and the linker drops what is unused.
+//! code, and the linker drops what is unused. Only the tables of `tom_engine::sorted` have another type in a router.
 
 /// `--cfg tom_router`: small tables and caches, and a command without its chat, demo and completions.
 pub const ROUTER: bool = cfg!(tom_router);

@@ -4,7 +4,6 @@
 //! proof once the message is durable or [handled](Held::take_handled), and an unconfirmed message is still here after
 //! a crash. The engine bounds the inbox and refuses messages while it is full.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Deref;
 use std::panic::AssertUnwindSafe;
@@ -19,6 +18,7 @@ use tom_core::time::UnixTime;
 use tom_core::wire::{Class, TraceEntry};
 use tom_engine::Port;
 use tom_engine::api::request::Read;
+use tom_engine::sorted::LargeMap;
 use tom_host::clock;
 
 use crate::Hop;
@@ -170,14 +170,14 @@ type Filter = (Port, Option<PublicKey>);
 #[derive(Debug, Default)]
 struct Inner {
     /// Keyed by order of arrival. A message that is put back keeps its key.
-    waiting: BTreeMap<u64, Message>,
+    waiting: LargeMap<u64, Message>,
     /// How many have arrived.
     arrived: u64,
     /// How many are handed out and not confirmed yet.
     held: usize,
     confirmed: Vec<Confirmed>,
     /// The number of streams of each kind.
-    streams: BTreeMap<Filter, usize>,
+    streams: LargeMap<Filter, usize>,
     closed: bool,
 }
 

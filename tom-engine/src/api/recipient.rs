@@ -46,14 +46,14 @@ struct Several {
     to: Vec<String>,
 }
 
-fn recipients_in(json: &[u8]) -> Vec<String> {
-    if let Ok(One { to }) = serde_json::from_slice(json) {
+fn recipients_in(json: &str) -> Vec<String> {
+    if let Ok(One { to }) = serde_json::from_str(json) {
         return [to].into();
     }
-    serde_json::from_slice(json).map_or(Vec::new(), |Several { to }| to)
+    serde_json::from_str(json).map_or(Vec::new(), |Several { to }| to)
 }
 
-fn unreadable(error: &serde_json::Error) -> RequestError {
+fn unreadable(error: &dyn ToString) -> RequestError {
     let why = error.to_string();
     if why.starts_with(IN_INVITE) {
         return RequestError::bad_invite(why);
@@ -68,10 +68,12 @@ impl Request {
     /// # Errors
     /// The text is not a request, or an invite in it is damaged.
     pub fn parse(json: &[u8]) -> Result<Self, RequestError> {
-        let mut request: Self = serde_json::from_slice(json).map_err(|why| unreadable(&why))?;
+        // The local API reads text too, and a parser for bytes would be a second copy of the code.
+        let json = str::from_utf8(json).map_err(|why| unreadable(&why))?;
+        let mut request: Self = serde_json::from_str(json).map_err(|why| unreadable(&why))?;
         // An invite has one of these, however it is escaped. Most requests are thus read only once.
         if let Some(invites) = request.invites()
-            && b"@/\\".iter().any(|mark| json.contains(mark))
+            && b"@/\\".iter().any(|mark| json.as_bytes().contains(mark))
         {
             for text in recipients_in(json) {
                 invites.extend(text.parse::<Recipient>()?.peer);

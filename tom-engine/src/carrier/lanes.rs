@@ -1,9 +1,10 @@
 //! Lanes: streams of frames that arrive whole and in order. Spec: carriers, "Lanes".
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use core::ops::Range;
 
+use crate::sorted::LargeMap;
 use tom_core::wire::FRAME_HEAD_LEN;
 
 /// No byte leaves so far ahead of one that has not been received. Spec CAR-11.
@@ -30,8 +31,8 @@ pub(super) struct SendLane {
     /// Nothing from this offset on has left.
     next: u64,
     /// The end of each range by its start.
-    lost: BTreeMap<u64, u64>,
-    received: BTreeMap<u64, u64>,
+    lost: LargeMap<u64, u64>,
+    received: LargeMap<u64, u64>,
 }
 
 impl SendLane {
@@ -117,7 +118,7 @@ pub(super) struct ReceiveLane {
     /// The part of that which is no whole frame yet.
     unread: Vec<u8>,
     /// The pieces behind a gap.
-    early: BTreeMap<u64, Vec<u8>>,
+    early: LargeMap<u64, Vec<u8>>,
     early_cost: usize,
 }
 
@@ -132,8 +133,12 @@ impl ReceiveLane {
             return self.keep_early(start, bytes);
         }
         self.append(start, bytes);
-        while let Some(first) = self.early.first_entry().filter(|it| *it.key() <= self.next) {
-            let (start, bytes) = first.remove_entry();
+        while self
+            .early
+            .first_key_value()
+            .is_some_and(|(start, _)| *start <= self.next)
+            && let Some((start, bytes)) = self.early.pop_first()
+        {
             self.early_cost -= PIECE_COST + bytes.len();
             self.append(start, &bytes);
         }

@@ -3,7 +3,7 @@
 //! A stream's frame is tracked until it is proven, and comes back otherwise. Any other frame is *loose*: it may be lost,
 //! and is given up soon. Together they leave a quarter of the core's outbox to stored messages.
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use tom_core::api::{Command, Outgoing, Policy};
@@ -15,6 +15,7 @@ use tom_core::wire::{Class, MessageId};
 
 use super::{Context, News, Settled};
 use crate::Port;
+use crate::sorted::LargeMap;
 use crate::sorted::SortedMap;
 
 /// For this long the core repeats a live message.
@@ -115,7 +116,7 @@ impl Usage {
 
 #[derive(Debug, Default)]
 pub(crate) struct Live {
-    flights: BTreeMap<MessageId, Flight>,
+    flights: LargeMap<MessageId, Flight>,
     /// What the flights take: together, for each peer, and at most.
     total: Usage,
     by_peer: SortedMap<PublicKey, Usage>,

@@ -3,7 +3,7 @@
 //! A node without a link dials everybody it knows. Once it has a link, it dials only missing friends: the people it
 //! has written to or was invited by. Later visits to other peers are in `bridge.rs`.
 
-use alloc::collections::{BTreeSet, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -19,6 +19,7 @@ use super::room::NoRoom;
 use super::{Contacts, JoinConfig};
 use crate::Peer;
 use crate::api::Event;
+use crate::sorted::LargeSet;
 
 const MAX_VISITS: usize = 8;
 /// The most remembered nodes from the local network.
@@ -75,7 +76,7 @@ pub(crate) struct Seeker {
     nearby: VecDeque<Peer>,
     /// Those of them that a directory has named, and that may be anywhere.
     listed: Vec<PublicKey>,
-    blocked: BTreeSet<PublicKey>,
+    blocked: LargeSet<PublicKey>,
     /// With a rendezvous, the user chooses who learns where this node is.
     pub(crate) is_hiding: bool,
 }
@@ -115,7 +116,7 @@ impl Seeker {
             missing_since: None,
             nearby: VecDeque::new(),
             listed: Vec::new(),
-            blocked: BTreeSet::new(),
+            blocked: LargeSet::new(),
             is_hiding: false,
         };
         match config.contacts {

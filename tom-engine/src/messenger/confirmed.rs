@@ -3,13 +3,14 @@
 //! The core knows the newest while it runs, but other senders can push those out. After a restart it knows most by their records, but not one that came in a
 //! session, whose proof got lost, and that its sender has sealed again. Spec DLV-20.
 
-use alloc::collections::{BTreeSet, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use tom_core::time::UnixTime;
 use tom_core::wire::port;
 
 use crate::Port;
+use crate::sorted::LargeSet;
 use crate::store_key::BadRecord;
 use crate::wire::Reader;
 
@@ -42,7 +43,7 @@ impl Confirmation {
 pub(crate) struct Confirmed {
     /// As numbers, which compare without a call. Read as little-endian, the ids of a run are neighbours, so a
     /// search stays in the cache.
-    ids: BTreeSet<u128>,
+    ids: LargeSet<u128>,
     oldest_first: VecDeque<([u8; 16], UnixTime)>,
     /// The version of the newest record. Versions grow, so that the order outlasts a restart. Spec ORD-10.
     version: u32,

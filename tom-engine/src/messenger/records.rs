@@ -3,7 +3,7 @@
 //! It follows the write-ahead rule: a confirmation goes to the store before the core is told, and so before the core
 //! removes the message's record.
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use tom_core::api::{DeliveryId, Input, Record, RecordKey, RecordKind};
@@ -17,6 +17,7 @@ use super::prompt::PromptReader;
 use crate::base::Base;
 use crate::order::{Arrivals, delivery_id};
 use crate::output::Outputs;
+use crate::sorted::LargeMap;
 use crate::spool::on_port;
 use crate::store_key::BadRecord;
 use crate::{Config, Output, Port, StoreKey};
@@ -88,7 +89,7 @@ pub(crate) struct Records {
     /// Messages that were confirmed before the last restart. Their senders wait for the proof alone.
     redelivered: Vec<DeliveryId>,
     /// A subset of the core's inbox. `None` if nothing waits for the store.
-    unstored: Option<BTreeMap<[u8; 16], Unstored>>,
+    unstored: Option<LargeMap<[u8; 16], Unstored>>,
     proof_waits: bool,
     /// `None` until the program has reported a message as handled.
     prompt: Option<PromptReader>,
@@ -108,7 +109,7 @@ impl Records {
                 StoreKey::TIME_AS_SESSION
             },
             redelivered: Vec::new(),
-            unstored: (config.proof_waits_for_store || config.spool.is_some()).then(BTreeMap::new),
+            unstored: (config.proof_waits_for_store || config.spool.is_some()).then(LargeMap::new),
             proof_waits: config.proof_waits_for_store,
             prompt: None,
         }

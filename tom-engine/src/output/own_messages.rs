@@ -1,11 +1,12 @@
 //! The messages that the rooms have sent. The application has not submitted them, so it gets no events about them.
 
-use alloc::collections::{BTreeSet, VecDeque};
+use alloc::collections::VecDeque;
 
 use tom_core::api::MessageState;
 use tom_core::wire::MessageId;
 
 use crate::api::Event;
+use crate::sorted::LargeSet;
 
 /// A late proof may follow an expiry, so this many expired messages are remembered.
 const MAX_EXPIRED: usize = 1_024;
@@ -14,7 +15,7 @@ const MAX_EXPIRED: usize = 1_024;
 pub(super) struct OwnMessages {
     /// Those that are unsettled, which the outbox and the spool bound, and those in `expired`.
     /// As numbers they share the code of another set, which a tab downloads only once.
-    ids: BTreeSet<u128>,
+    ids: LargeSet<u128>,
     expired: VecDeque<MessageId>,
 }
 

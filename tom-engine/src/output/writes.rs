@@ -1,11 +1,10 @@
 //! Follows the records that the driver has taken, and tells the application when the store fails. Spec DRV-39.
 
-use alloc::collections::BTreeMap;
-
 use tom_core::time::{Instant, Span};
 
 use crate::StoreKey;
 use crate::api::Event;
+use crate::sorted::LargeMap;
 
 /// A store that leaves a record unanswered for this long counts as failing. A memory card may need ten seconds.
 #[doc(hidden)]
@@ -24,7 +23,7 @@ struct Write {
 #[derive(Debug, Default)]
 pub(crate) struct Writes {
     /// The records that are not durable yet. Each leaves with its `Forget` at the latest, so the node's tables bound them.
-    open: BTreeMap<StoreKey, Write>,
+    open: LargeMap<StoreKey, Write>,
     /// How many of them are stuck. One small record that succeeds does not show that the store works.
     stuck: usize,
     check_at: Option<Instant>,

@@ -6,7 +6,6 @@
 mod access;
 mod shares;
 
-use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::{format, vec::Vec};
 
@@ -16,6 +15,7 @@ use tom_core::identity::PublicKey;
 use crate::Port;
 use crate::api::{Address, Code, RequestError, reply, request};
 use crate::output::Outputs;
+use crate::sorted::LargeSet;
 use crate::sorted::SortedMap;
 use crate::store_key::{BadRecord, Kind};
 use crate::wire::{Reader, put_counted};
@@ -79,7 +79,7 @@ impl OpenPort {
 #[derive(Debug, Default)]
 pub(crate) struct Ports {
     open: SortedMap<Port, OpenPort>,
-    blocked: BTreeSet<PublicKey>,
+    blocked: LargeSet<PublicKey>,
 }
 
 impl Ports {

@@ -236,7 +236,7 @@ fn check_description(request: &request::Serve) -> Result<(), RequestError> {
 
 /// It builds no value, since the code for that would make the WebAssembly module larger.
 fn is_json_object(text: &str) -> bool {
-    let parsed = serde_json::from_slice::<serde::de::IgnoredAny>(text.as_bytes());
+    let parsed = serde_json::from_str::<serde::de::IgnoredAny>(text);
     parsed.is_ok() && text.trim_ascii_start().starts_with('{')
 }
 

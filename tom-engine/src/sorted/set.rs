@@ -6,42 +6,42 @@ use super::SortedMap;
 
 /// Its methods do what those of `BTreeSet` do.
 #[derive(Clone)]
-pub(crate) struct SortedSet<T>(SortedMap<T, ()>);
+pub struct SortedSet<T>(SortedMap<T, ()>);
 
 impl<T> SortedSet<T> {
-    pub(crate) const fn new() -> Self {
+    pub const fn new() -> Self {
         Self(SortedMap::new())
     }
 
-    pub(crate) const fn len(&self) -> usize {
+    pub const fn len(&self) -> usize {
         self.0.len()
     }
 
-    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = &T> + Clone {
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = &T> + Clone {
         self.0.keys()
     }
 
-    pub(crate) fn first(&self) -> Option<&T> {
+    pub fn first(&self) -> Option<&T> {
         self.iter().next()
     }
 
-    pub(crate) fn pop_first(&mut self) -> Option<T> {
+    pub fn pop_first(&mut self) -> Option<T> {
         self.0.pop_first().map(|(item, ())| item)
     }
 }
 
 impl<T: Ord> SortedSet<T> {
-    pub(crate) fn contains(&self, item: &T) -> bool {
+    pub fn contains(&self, item: &T) -> bool {
         self.0.contains_key(item)
     }
 
     /// Returns whether it is new.
-    pub(crate) fn insert(&mut self, item: T) -> bool {
+    pub fn insert(&mut self, item: T) -> bool {
         self.0.insert(item, ()).is_none()
     }
 
     /// Returns whether it was there.
-    pub(crate) fn remove(&mut self, item: &T) -> bool {
+    pub fn remove(&mut self, item: &T) -> bool {
         self.0.remove(item).is_some()
     }
 }
@@ -58,15 +58,8 @@ impl<T: fmt::Debug> fmt::Debug for SortedSet<T> {
     }
 }
 
-/// It sorts once, since inserting one by one would take quadratic time.
 impl<T: Ord> FromIterator<T> for SortedSet<T> {
     fn from_iter<I: IntoIterator<Item = T>>(items: I) -> Self {
-        let mut items = alloc::vec::Vec::from_iter(items);
-        super::sort_by(&mut items, T::cmp);
-        let mut set = Self::new();
-        for item in items {
-            set.insert(item);
-        }
-        set
+        Self(items.into_iter().map(|item| (item, ())).collect())
     }
 }

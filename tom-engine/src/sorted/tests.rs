@@ -15,6 +15,7 @@ enum Step {
     Remove(u8),
     Count(u8),
     PopFirst,
+    Append(Vec<(u8, u32)>),
     /// Each with a divisor that picks values.
     Retain(u32),
     Take(u32),
@@ -32,6 +33,7 @@ fn step() -> impl Strategy<Value = Step> {
         4 => key().prop_map(Step::Remove),
         4 => key().prop_map(Step::Count),
         1 => Just(Step::PopFirst),
+        1 => vec((key(), 0..100_u32), 0..20).prop_map(Step::Append),
         1 => (1..8_u32).prop_map(Step::Retain),
         1 => (1..8_u32).prop_map(Step::Take),
         4 => (bound(), bound()).prop_map(|(start, end)| Step::Range(start, end)),
@@ -59,15 +61,22 @@ fn take_step(step: Step, map: &mut SortedMap<u8, u32>, tree: &mut BTreeMap<u8, u
             map.entry(key).and_modify(|count| *count += 1).or_default(),
             tree.entry(key).and_modify(|count| *count += 1).or_default(),
         ),
-        Step::PopFirst => assert_eq!(map.pop_first(), tree.pop_first()),
+        Step::PopFirst => {
+            assert_eq!(map.first_key_value(), tree.first_key_value());
+            assert_eq!(map.pop_first(), tree.pop_first());
+        }
+        Step::Append(entries) => {
+            map.append(&mut entries.iter().copied().collect());
+            tree.append(&mut entries.into_iter().collect());
+        }
         Step::Retain(divisor) => {
             map.retain(|_, value| *value % divisor != 0);
             tree.retain(|_, value| *value % divisor != 0);
         }
         Step::Take(divisor) => {
-            let taken = map.take_if(|_, value| *value % divisor == 0);
+            let taken = map.extract_if(.., |_, value| *value % divisor == 0);
             let expected = tree.extract_if(.., |_, value| *value % divisor == 0);
-            assert_eq!(taken, Vec::from_iter(expected));
+            assert_eq!(Vec::from_iter(taken), Vec::from_iter(expected));
         }
         Step::Range(start, end) => {
             // The tree's own `range` panics if the bounds are reversed.

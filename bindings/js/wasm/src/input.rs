@@ -99,9 +99,11 @@ fn found((path, kind, size, version, mode, modified): Entry) -> Found {
 }
 
 pub fn take(node: &mut Option<Node>, now: u64, head: &[u8], body: &mut [u8]) -> Result<(), String> {
+    // The engine reads JSON as text, and a parser for bytes would be a second copy of the code.
+    let head = str::from_utf8(head).map_err(text)?;
     let (now, input) = (
         Instant::from_millis(now),
-        serde_json::from_slice(head).map_err(text)?,
+        serde_json::from_str(head).map_err(text)?,
     );
     match (input, node) {
         (Input::Start(options), node) => {

@@ -220,14 +220,14 @@ impl Builder {
         translator: &Translator,
     ) -> Result<(Media, QuicEvents), Error> {
         if let Some(proxy) = self.chosen_proxy() {
-            return Ok((self.media_through(proxy, identity)?, QuicEvents(None)));
+            return Ok((self.media_through(proxy, identity)?, QuicEvents::new(None)));
         }
         let (mut media, events) = if self.has_quic() {
             self.bind_quic(identity, translator)?
         } else {
             (
                 self.bind_noise_alone(identity, translator)?,
-                QuicEvents(None),
+                QuicEvents::new(None),
             )
         };
         if !translator.allows(media.local_addr().ip()) {
@@ -276,7 +276,7 @@ impl Builder {
                 source,
             })?;
         }
-        Ok((media, QuicEvents(Some(events))))
+        Ok((media, QuicEvents::new(Some(events))))
     }
 
     fn bind_noise_alone(

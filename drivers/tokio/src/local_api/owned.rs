@@ -1,8 +1,7 @@
 //! The services, streams and subscriptions of one connection. They end with it, so a program that dies leaves none behind.
 
-use std::collections::BTreeMap;
-
 use tom_engine::api::{Hex, Reply, Request, request};
+use tom_engine::sorted::LargeMap;
 
 use super::WrongInput;
 use super::connection::Connection;
@@ -16,8 +15,8 @@ const MAX_SUBSCRIPTIONS: usize = 1_024;
 
 #[derive(Default)]
 pub(super) struct Owned {
-    services: BTreeMap<String, Farewell>,
-    streams: BTreeMap<u64, Farewell>,
+    services: LargeMap<String, Farewell>,
+    streams: LargeMap<u64, Farewell>,
     subscriptions: Vec<(Hex, Farewell)>,
     /// Stops counting taken messages against strangers.
     pacing: Option<Farewell>,

@@ -65,18 +65,18 @@ fn noise_links(engine: &Engine) -> impl Iterator<Item = (LinkId, &Link)> {
 
 impl Media {
     pub(crate) fn new(quic: Transport, noise: Option<NoiseSocket>, streams: Streams) -> Self {
-        Self::at(quic.local_addr(), Some(quic), noise, streams)
+        Self::at(quic.local_addr(), Quic::new(Some(quic)), noise, streams)
     }
 
     /// Only Noise over UDP. The streams stay idle, since they stand in for QUIC.
     pub(crate) fn without_quic(noise: NoiseSocket, streams: Streams) -> Self {
-        Self::at(noise.local_addr(), None, Some(noise), streams)
+        Self::at(noise.local_addr(), Quic::new(None), Some(noise), streams)
     }
 
     /// Only streams, all dialled through a proxy.
     pub(crate) fn through(proxy: Proxy, mut streams: Streams) -> Self {
         streams.use_proxy(proxy);
-        Self::at(NOWHERE, None, None, streams)
+        Self::at(NOWHERE, Quic::new(None), None, streams)
     }
 
     /// The node's proxy, if it has one.
@@ -89,15 +89,10 @@ impl Media {
         self.quic.get().is_some() || self.socks().is_some()
     }
 
-    fn at(
-        local: SocketAddr,
-        quic: Option<Transport>,
-        noise: Option<NoiseSocket>,
-        streams: Streams,
-    ) -> Self {
+    fn at(local: SocketAddr, quic: Quic, noise: Option<NoiseSocket>, streams: Streams) -> Self {
         Self {
             local,
-            quic: Quic(quic),
+            quic,
             translator: Translator::default(),
             noise,
             checks: VecDeque::new(),

@@ -36,7 +36,6 @@ mod task;
 mod tests;
 mod unsynced;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -45,6 +44,7 @@ use tom_core::time::Instant;
 use tom_core::wire::MessageId;
 use tom_engine::Transmit;
 use tom_engine::api::{Event, RequestId};
+use tom_engine::sorted::LargeMap;
 use tom_host::clock;
 
 use crate::address::Addresses;
@@ -101,15 +101,15 @@ pub(crate) struct Pump {
     now: Instant,
     /// The last logged offset ahead of the neighbours' clocks, in seconds.
     clock_ahead: i64,
-    senders: BTreeMap<RequestId, command::Sender>,
-    watched: BTreeMap<MessageId, Reporter>,
+    senders: LargeMap<RequestId, command::Sender>,
+    watched: LargeMap<MessageId, Reporter>,
     last_message: Option<MessageId>,
     /// Whether the message before it had ended when the last one came.
     last_message_was_alone: bool,
     /// Who has asked for the end, and waits for it.
     shutdown: Option<oneshot::Sender<()>>,
     /// Those who wait for a reply. The engine bounds its open requests.
-    callers: BTreeMap<RequestId, Caller>,
+    callers: LargeMap<RequestId, Caller>,
     /// The count of abandoned requests when `callers` was last searched for them.
     abandoned: usize,
     #[cfg(feature = "names")]
@@ -161,12 +161,12 @@ impl Pump {
             receipts: Receipts::new(receipts::DELAY),
             now,
             clock_ahead: 0,
-            senders: BTreeMap::new(),
-            watched: BTreeMap::new(),
+            senders: LargeMap::new(),
+            watched: LargeMap::new(),
             last_message: None,
             last_message_was_alone: false,
             shutdown: None,
-            callers: BTreeMap::new(),
+            callers: LargeMap::new(),
             abandoned: 0,
             #[cfg(feature = "names")]
             names: None,

@@ -4,11 +4,10 @@
 //! receipts wait only on a link where the last ones were soon followed by other frames. Elsewhere waiting would save
 //! nothing, and the neighbour would measure a longer round trip.
 
-use std::collections::BTreeMap;
-
 use tom_core::api::LinkId;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::{Frame, Frames};
+use tom_engine::sorted::LargeMap;
 
 /// The longest wait. The specification allows 20 ms.
 pub(super) const DELAY: Span = Span::from_millis(5);
@@ -34,7 +33,7 @@ struct Waiting<T> {
 #[derive(Debug)]
 pub(super) struct Receipts<T> {
     delay: Span,
-    links: BTreeMap<LinkId, History>,
+    links: LargeMap<LinkId, History>,
     /// Oldest first.
     waiting: Vec<Waiting<T>>,
 }
@@ -47,7 +46,7 @@ impl<T> Receipts<T> {
     pub(super) const fn new(delay: Span) -> Self {
         Self {
             delay,
-            links: BTreeMap::new(),
+            links: LargeMap::new(),
             waiting: Vec::new(),
         }
     }

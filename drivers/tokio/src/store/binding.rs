@@ -3,13 +3,13 @@
 //! So locking is a renewal: it is as safe against a power cut, and no key that was ever on the disk opens later
 //! records.
 
-use std::collections::BTreeMap;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use tom_core::crypto::{Key, Suite, Tom1};
 use tom_core::identity::PublicKey;
+use tom_engine::sorted::LargeMap;
 
 use super::cipher::Cipher;
 use super::decisions::SecondCopy;
@@ -121,7 +121,7 @@ pub(crate) fn convert(store: &Path, owner: &PublicKey, form: Form) -> Result<(),
     let location = Location::as_found(store, *owner);
     let mut files = Files::open(&location)?;
     files.warn(store);
-    let mut changes = BTreeMap::new();
+    let mut changes = LargeMap::new();
     if files.is_a_copy() {
         // Opening has made it the original, but the next node must still know.
         changes.insert(PUT_BACK, Some(Kept::lasting(Vec::new())));

@@ -1,10 +1,9 @@
 //! The store's clock. Wall time may be set, or reset by a reboot, while records are stored. A stored reading tells
 //! what it would show otherwise. Spec DRV-31.
 
-use std::collections::BTreeMap;
-
 use tom_core::api::RecordKind;
 use tom_core::time::{Instant, Span, UnixTime};
+use tom_engine::sorted::LargeMap;
 use tom_host::clock;
 
 use super::Store;
@@ -71,7 +70,7 @@ pub(super) struct Confirmed {
 }
 
 impl Confirmed {
-    pub(super) fn of(all: &BTreeMap<Key, Kept>) -> Self {
+    pub(super) fn of(all: &LargeMap<Key, Kept>) -> Self {
         let mut confirmed = Self::default();
         for key in [KEY, UNCONFIRMED] {
             confirmed.note(key, all.get(&key));
@@ -101,7 +100,7 @@ impl Confirmed {
 }
 
 /// The clock for a store that is being opened.
-pub(super) fn reading(all: &BTreeMap<Key, Kept>) -> Reading {
+pub(super) fn reading(all: &LargeMap<Key, Kept>) -> Reading {
     let told = all.get(&KEY).and_then(|kept| Reading::read(&kept.bytes));
     // A store of the first release has no reading. Its last write shows when the machine last ran.
     let last = all.values().map(|kept| kept.since).max();

@@ -4,7 +4,6 @@
 //! key. That file replaces the old one, and then the old key is overwritten. Each file names its key. After a
 //! crash at any point, one file is whole and its key exists.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -13,6 +12,7 @@ use std::time::Duration;
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
 use tom_engine::StoreKey;
+use tom_engine::sorted::LargeMap;
 use tom_host::{beside, is_private, private_dir};
 
 use super::binding::Form;
@@ -192,12 +192,12 @@ impl File {
     }
 
     /// All records, as [`heads`] gives them.
-    pub(super) fn read(&mut self) -> Result<BTreeMap<Key, Kept>, Error> {
+    pub(super) fn read(&mut self) -> Result<LargeMap<Key, Kept>, Error> {
         heads(&mut self.log).map_err(|error| unreadable(&self.path, &error))
     }
 
     /// Commits the changes atomically. After an error the file has to be opened again.
-    pub(super) fn write(&mut self, changes: &BTreeMap<Key, Change>) -> io::Result<()> {
+    pub(super) fn write(&mut self, changes: &LargeMap<Key, Change>) -> io::Result<()> {
         self.settle()?;
         for key in [clock::KEY, clock::UNCONFIRMED] {
             self.confirmed
@@ -208,7 +208,7 @@ impl File {
 }
 
 /// All records by key. Of those that may be too many to fit in memory, only the head.
-pub(super) fn heads(log: &mut Log) -> io::Result<BTreeMap<Key, Kept>> {
+pub(super) fn heads(log: &mut Log) -> io::Result<LargeMap<Key, Kept>> {
     let shorten = |(key, mut kept): (Key, Kept)| {
         if StoreKey(key).is_spooled() {
             kept.bytes = Vec::from_iter(kept.bytes.iter().take(StoreKey::SPOOLED_HEAD).copied());

@@ -1,12 +1,12 @@
 //! The store's file and the second copy of its decisions, as one. A commit goes to the first and then to the second,
 //! and is answered after both.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
+use tom_engine::sorted::LargeMap;
 use tom_host::private_dir;
 
 use super::binding::Form;
@@ -65,7 +65,7 @@ pub(super) struct Files {
     second: SecondCopy,
     generation: u64,
     /// What either file lacks. It goes with the next commit, so that a node also starts on a full disk.
-    lacking: BTreeMap<Key, Change>,
+    lacking: LargeMap<Key, Change>,
     /// What was found when they were opened.
     pub(super) damage: Vec<Damage>,
     /// `None` unless the latest decisions were in a copy.
@@ -157,7 +157,7 @@ impl Files {
             damage.push(Damage::SecondCopy);
         }
 
-        let mut lacking = BTreeMap::new();
+        let mut lacking = LargeMap::new();
         note_lacking(&in_second, &chosen, &mut lacking);
         if location.has_file {
             note_lacking(&in_store, &chosen, &mut lacking);
@@ -235,7 +235,7 @@ impl Files {
     }
 
     /// Commits the changes, after adding what the files lack. After an error they have to be opened again.
-    pub(super) fn write(&mut self, changes: &mut BTreeMap<Key, Change>) -> io::Result<()> {
+    pub(super) fn write(&mut self, changes: &mut LargeMap<Key, Change>) -> io::Result<()> {
         for (key, change) in std::mem::take(&mut self.lacking) {
             changes.entry(key).or_insert(change);
         }
@@ -310,7 +310,7 @@ impl Files {
 }
 
 /// Adds the changes that make `has` equal to `wanted`.
-fn note_lacking(has: &Decisions, wanted: &Decisions, changes: &mut BTreeMap<Key, Change>) {
+fn note_lacking(has: &Decisions, wanted: &Decisions, changes: &mut LargeMap<Key, Change>) {
     for key in has.records.keys() {
         if !wanted.records.contains_key(key) {
             changes.insert(*key, None);

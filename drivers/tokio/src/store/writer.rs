@@ -1,6 +1,5 @@
 //! The writer thread and its queue.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -8,6 +7,7 @@ use std::time::Duration;
 use tom_core::api::RecordKey;
 use tom_core::time::{Instant, Span};
 use tom_engine::StoreKey;
+use tom_engine::sorted::LargeMap;
 use tom_host::clock;
 
 use super::files::{Files, Location};
@@ -85,7 +85,7 @@ struct Inner {
 /// Spec DRV-18.
 #[derive(Default)]
 struct Batch {
-    changes: BTreeMap<Key, Change>,
+    changes: LargeMap<Key, Change>,
     /// The writes to answer, in order.
     puts: Vec<(Key, u32)>,
     /// Whether something waits for one of them.

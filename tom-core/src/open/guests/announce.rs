@@ -101,7 +101,7 @@ impl Guests<'_> {
 
     /// Gives each node that is to be announced a schedule, and no other.
     fn list_guests(&mut self, cx: &Context<'_>) {
-        let mut earlier = core::mem::take(&mut self.state.schedules);
+        let earlier = core::mem::take(&mut self.state.schedules);
         if !is_gateway(cx) {
             return;
         }
@@ -110,7 +110,7 @@ impl Guests<'_> {
         let behind = self.state.named.all().iter();
         for (guest, link, is_behind) in own.chain(behind.map(|it| (it.0, it.1, true))) {
             let key = (link, guest.0);
-            let schedule = earlier.remove(&key).unwrap_or(Schedule {
+            let schedule = earlier.get(&key).cloned().unwrap_or(Schedule {
                 is_behind,
                 ..Schedule::default()
             });

@@ -19,7 +19,6 @@ mod tests;
 mod tls;
 mod wire;
 
-use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -31,6 +30,7 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
+use tom_engine::sorted::LargeMap;
 use tom_engine::wire::web::certificate;
 use tom_engine::{TcpFallback, TransportKind};
 use tom_host::{Identity, Translator, clock};
@@ -105,10 +105,10 @@ pub(crate) struct Streams {
     notes: mpsc::Receiver<Note>,
     scope: TcpFallback,
     socks: Option<Arc<Socks>>,
-    pub(super) links: BTreeMap<LinkId, Link>,
+    pub(super) links: LargeMap<LinkId, Link>,
     last_link: u32,
     /// The host names by which peers were resolved.
-    hosts: BTreeMap<PublicKey, Vec<(SocketAddr, String)>>,
+    hosts: LargeMap<PublicKey, Vec<(SocketAddr, String)>>,
     /// Links closed here, which the pump has yet to hear of.
     closed: Vec<LinkId>,
     pub(super) listening: Vec<SocketAddr>,
@@ -135,9 +135,9 @@ impl Streams {
             notes,
             scope,
             socks: None,
-            links: BTreeMap::new(),
+            links: LargeMap::new(),
             last_link: 0,
-            hosts: BTreeMap::new(),
+            hosts: LargeMap::new(),
             closed: Vec::new(),
             listening: Vec::new(),
             openers: JoinSet::new(),

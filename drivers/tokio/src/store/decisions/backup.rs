@@ -1,12 +1,12 @@
 //! Decisions for a backup, and from one. They travel as the changes of a log do.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::path::Path;
 
 use tom_core::identity::PublicKey;
 use tom_engine::StoreKey;
+use tom_engine::sorted::LargeMap;
 
 use super::super::damage::Damage;
 use super::super::keys::Keys;
@@ -89,6 +89,6 @@ pub fn import_decisions(path: &Path, owner: &PublicKey, bytes: &[u8]) -> Result<
     doubt_grants(&mut records);
     records.insert(GENERATION, generation_record(0));
     let changes = records.into_iter().map(|(key, kept)| (key, Some(kept)));
-    let written = second.write(BTreeMap::from_iter(changes));
+    let written = second.write(LargeMap::from_iter(changes));
     written.map_err(|error| refusal::failed(second.path(), &error))
 }

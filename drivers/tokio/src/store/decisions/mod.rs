@@ -14,10 +14,10 @@ mod backup;
 mod copy;
 mod second;
 
-use std::collections::BTreeMap;
 use std::io;
 
 use tom_engine::StoreKey;
+use tom_engine::sorted::LargeMap;
 
 use super::log::Log;
 use super::record::{Kept, Key};
@@ -33,7 +33,7 @@ pub(super) const GENERATION: Key = [0xfc; 17];
 /// That record's version. Release 0.4 writes 1, and has promised that a copy keeps its grants. Spec DRV-36.
 const SHUTS_COPIES: u32 = 2;
 
-pub(super) type Records = BTreeMap<Key, Kept>;
+pub(super) type Records = LargeMap<Key, Kept>;
 
 pub(super) const fn is_decision(key: &Key) -> bool {
     StoreKey(*key).is_decision()

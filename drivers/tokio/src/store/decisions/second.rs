@@ -4,12 +4,12 @@
 //! return it needs no key file and no lock, and a backup can read it while the node runs. In a locked folder the
 //! cipher is bound to that folder's secret.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use tom_core::identity::PublicKey;
+use tom_engine::sorted::LargeMap;
 use tom_host::beside;
 
 use super::super::binding::{Binding, Form};
@@ -121,7 +121,7 @@ impl SecondCopy {
     }
 
     /// Commits the changes atomically. After an error the file has to be opened again.
-    pub(in crate::store) fn write(&mut self, changes: BTreeMap<Key, Change>) -> io::Result<()> {
+    pub(in crate::store) fn write(&mut self, changes: LargeMap<Key, Change>) -> io::Result<()> {
         if let Some(log) = &mut self.log {
             log.commit(&changes)?;
             return self.mark_as_original();

@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
 use tom_engine::StoreKey;
+use tom_engine::sorted::LargeMap;
 use tom_host::{beside, new_private};
 
 use super::cipher::Cipher;
@@ -335,7 +336,7 @@ impl Log {
     }
 
     /// Makes the changes durable, all or none.
-    pub(super) fn commit(&mut self, changes: &BTreeMap<Key, Change>) -> io::Result<()> {
+    pub(super) fn commit(&mut self, changes: &LargeMap<Key, Change>) -> io::Result<()> {
         let committed = self.try_commit(changes);
         if committed.is_err() {
             // After a failed sync, the system may show bytes that the disk does not have.
@@ -344,7 +345,7 @@ impl Log {
         committed
     }
 
-    fn try_commit(&mut self, changes: &BTreeMap<Key, Change>) -> io::Result<()> {
+    fn try_commit(&mut self, changes: &LargeMap<Key, Change>) -> io::Result<()> {
         let (live, start, mut commit) = (self.live, self.len, self.begin());
         let free = disk::free(&self.file).unwrap_or(u64::MAX);
         // In the order of the file, so that each block is read once.

@@ -34,7 +34,8 @@ pub(crate) async fn read<R: Call>(common: &Common, request: R) -> anyhow::Result
     let dir = common.dir()?;
     let builder = tom::Client::builder().data(&dir).store(store(&dir));
     let reply = builder.answer_from_store(request.into())?;
-    Answer::read(serde_json::to_value(reply)?)
+    // By way of text, as from a running node: `to_value` would be a second copy of every reply's code.
+    Answer::read(serde_json::from_str(&serde_json::to_string(&reply)?)?)
 }
 
 pub(crate) async fn list<T: FromJson, R: Call<Reply = Vec<T>>>(
