@@ -50,11 +50,13 @@ fn the_simulator_has_the_records_of_each_release() {
         let when = fs::read_to_string(dir.join("when")).unwrap();
         let killed: u64 = when.trim().parse().unwrap();
         let nodes = ["dan", "ann", "ben", "cat"].map(|name| export(&dir.join(name)));
-        let text = format!("{:#}\n", json!({ "killed": killed, "nodes": nodes }));
+        let exported = json!({ "killed": killed, "nodes": nodes });
         let copy = root.join(format!("drivers/sim/src/sim/releases/{release}.json"));
         if std::env::var_os("TOM_UPDATE").is_some() {
-            fs::write(&copy, &text).unwrap();
+            fs::write(&copy, format!("{exported:#}\n")).unwrap();
         }
-        assert_eq!(fs::read_to_string(copy).unwrap(), text, "{release}");
+        // The order of the keys in the text depends on the features of `serde_json`.
+        let copy: Value = serde_json::from_str(&fs::read_to_string(copy).unwrap()).unwrap();
+        assert_eq!(copy, exported, "{release}");
     }
 }
