@@ -94,7 +94,7 @@ impl Services {
         let all = named.chain([grant.issuer()]);
         let providers: SortedSet<_> = all.filter(|provider| *provider != self.own).collect();
         let id = grant.last().id;
-        if providers.len() > 0 {
+        if !providers.is_empty() {
             let listed = self.grants.issued.get(&id);
             let service = listed.map(|it| it.service.clone()).unwrap_or_default();
             self.revoking

@@ -254,7 +254,7 @@ impl Revoking {
         peers: &SortedSet<PublicKey>,
         are_chosen: bool,
     ) -> Result<(), RequestError> {
-        if peers.len() == 0 {
+        if peers.is_empty() {
             return Ok(());
         }
         let room = MAX_RETIREMENT_NOTICES / if are_chosen { 1 } else { 2 };
@@ -346,7 +346,7 @@ impl Revoking {
     fn take_proofs(&mut self, cx: &mut dyn Context) {
         let proven: SortedSet<MessageId> =
             core::mem::take(&mut cx.news().proven).into_iter().collect();
-        if proven.len() == 0 {
+        if proven.is_empty() {
             return;
         }
         for id in proven.iter() {

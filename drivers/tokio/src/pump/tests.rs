@@ -102,7 +102,7 @@ impl Stage {
         // The clock stands still during a step, so a receipt that waits would leave in a later one.
         pump.receipts = Receipts::new(tom_core::time::Span::ZERO);
         pump.spawn(Intake {
-            events: crate::media::QuicEvents(Some(events)),
+            events: crate::media::QuicEvents::new(Some(events)),
             sends: take_sends,
             commands: take_commands,
         });
