@@ -52,8 +52,7 @@ fn play(name: &str, rounds: usize, every: Duration) {
             }));
         }
         // One that may be carrying all this goes, and comes back as somebody who was there before.
-        // It comes back at a new port. So one relay is spared, or a talker might have no address left that works.
-        let victim = TALKERS + round % (RELAYS - 1);
+        let victim = TALKERS + round % RELAYS;
         nodes[victim].process.kill().unwrap();
         nodes[victim].process.wait().unwrap();
         std::thread::sleep(every.saturating_sub(begun.elapsed()));
