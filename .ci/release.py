@@ -40,8 +40,8 @@ PARTS = {
 
 
 def jobs_of(words: Collection[str]) -> list[Job]:
-    """Each word is a part or a step. In one run, what computes in one part overlaps with what waits in another."""
-    chosen = (job for name, jobs in PARTS.items() for job in jobs if name in words or job.step in words)
+    """Each word is a part, a step or a job. In one run, what computes overlaps with what waits."""
+    chosen = (job for name, jobs in PARTS.items() for job in jobs if {name, job.step, job.name} & set(words))
     return sorted(chosen, key=lambda job: job.is_alone)
 
 

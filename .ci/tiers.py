@@ -137,7 +137,7 @@ def choose_jobs(words: list[str], tiers: dict[str, list[Job]], parser: argparse.
     if first == "release":
         for word in rest:
             if not release.jobs_of([word]):
-                parser.error(f"{word} is no part or step of `release`; the parts are: {' '.join(release.PARTS)}")
+                parser.error(f"{word} is no part, step or job of `release`; the parts are: {' '.join(release.PARTS)}")
         return release.jobs_of(rest)
     if first in tiers:
         parser.error(f"the tier `{first}` takes no steps; name either a tier or steps")
