@@ -53,10 +53,20 @@ fn is_tab(peer: &Peer) -> bool {
     peer.places().eq([crate::web::NO_HOST])
 }
 
+/// Whether it is a name, and none of those that are reserved for one machine or network: by RFC 6761, RFC 6762,
+/// RFC 8375 and ICANN.
+fn is_public_name(host: &str) -> bool {
+    let name = format!(".{}", host.trim_end_matches('.').to_ascii_lowercase());
+    let local = [".localhost", ".local", ".home.arpa", ".internal"];
+    let is_address = host.contains(':') || host.parse::<IpAddr>().is_ok();
+    !is_address && !local.iter().any(|domain| name.ends_with(domain))
+}
+
 /// Whether strangers can probably dial it. Most homes have a firewall for IPv6, and many have no IPv6.
 pub(super) fn is_open(peer: &Peer) -> bool {
     let mut addrs = peer.literal_addresses().into_iter();
-    peer.is_named() && !is_tab(peer) || addrs.any(|addr| addr.is_ipv4() && is_public(&addr))
+    peer.hosts().any(|(host, _)| is_public_name(host))
+        || addrs.any(|addr| addr.is_ipv4() && is_public(&addr))
 }
 
 impl<K: Keys> Network<K> {
