@@ -98,6 +98,8 @@ pub(crate) enum OverlayJob {
     },
     /// This node's peer record, for the neighbour to store.
     Keep,
+    /// The peer record of a member that has moved.
+    Moved(Handle),
     Links {
         resend: bool,
     },

@@ -77,6 +77,71 @@ fn a_record_goes_to_the_neighbours_at_once_and_along_the_ring_at_a_slower_pace()
     assert!(routed.iter().all(|it| it.target == point(0)));
 }
 
+const NOBODY: [Who; 0] = [];
+
+/// To whom the host passes on a record that 1 gives it.
+fn passed_on(stage: &mut Stage, who: Who, at: &str) -> Vec<Who> {
+    let keep = frame(KEEP, &stage.record_at(who, &[], at));
+    stage.clear();
+    assert_eq!(stage.tell(1, &keep), USED);
+    let copies = stage.all(KEEP).filter(|it| it.frame == keep);
+    copies.map(|it| it.to).collect()
+}
+
+/// OVL-44.
+#[test]
+fn a_small_network_hears_of_one_move_a_second() {
+    let mut stage = Stage::new(computer());
+    for (who, seen) in [(1, "10.0.0.2"), (60, "10.0.0.2"), (-60, "")] {
+        stage.peer(who).seen = packed(seen);
+        stage.join(who, &[]);
+    }
+    for who in [70, 71] {
+        assert_eq!(passed_on(&mut stage, who, "10.0.0.2"), NOBODY, "it is new");
+    }
+    stage.run(1_000);
+    assert_eq!(passed_on(&mut stage, 70, "10.0.0.2 10.0.0.3"), NOBODY);
+    stage.run(1_000);
+    assert_eq!(passed_on(&mut stage, 70, "10.0.0.4"), [60]);
+    assert_eq!(passed_on(&mut stage, 71, "10.0.0.4"), NOBODY);
+    stage.run(1_000);
+    assert_eq!(
+        passed_on(&mut stage, 70, "10.0.0.4"),
+        NOBODY,
+        "it has stayed"
+    );
+    assert_eq!(passed_on(&mut stage, 71, "10.0.0.5"), [60]);
+
+    (72..88).for_each(|who| stage.keep(1, who));
+    stage.run(1_000);
+    assert_eq!(
+        passed_on(&mut stage, 70, "10.0.0.6"),
+        NOBODY,
+        "it knows many"
+    );
+}
+
+/// OVL-44.
+#[test]
+fn a_node_without_neighbours_dials_a_member_where_it_has_moved() {
+    let mut stage = Stage::new(client());
+    stage.join(100, &[]);
+    stage.join(-100, &[]);
+    stage.keep(100, 100);
+    stage.cut(100);
+    stage.run(1_000);
+    // After a restart it does not know yet that it serves.
+    let record = stage.record_at(100, &[-100], "10.0.0.7");
+    assert_eq!(stage.tell(-100, &frame(KEEP, &record)), USED);
+    stage.cut(-100);
+    stage.clear();
+    stage.run(150_000);
+    let dials = stage.dials.iter().filter(|(_, who, _)| *who == 100);
+    let mut places: Vec<_> = dials.map(|(.., place)| place.clone()).collect();
+    places.dedup();
+    assert_eq!(places, [packed("10.0.0.7")]);
+}
+
 /// OVL-41.
 #[test]
 fn a_record_names_the_homes_with_the_best_first() {

@@ -148,12 +148,16 @@ impl Stage {
 
     /// A peer's signed record. It serves unless it names relays.
     pub fn record(&self, who: Who, relays: &[Who]) -> Vec<u8> {
+        self.record_at(who, relays, "10.0.0.2")
+    }
+
+    pub fn record_at(&self, who: Who, relays: &[Who], at: &str) -> Vec<u8> {
         let head = BeatHead {
             time: self.unix() as u32,
             service: self.peers[usize::from(who.cast_unsigned())].service,
             serves: relays.is_empty(),
         };
-        let addresses = || [address("10.0.0.2")].into_iter();
+        let addresses = || at.split_whitespace().map(address);
         made(|out| {
             let mut record = BeatWriter::start(out, &key(who), head)?;
             record.addresses(addresses())?;

@@ -48,6 +48,12 @@ impl Overlay<'_> {
             OverlayJob::Find { nonce, handle } => OpenFrame::find(space, nonce, handle),
             OverlayJob::Keep if ring.peers.state.own.is_empty() => return Encoded::Gone,
             OverlayJob::Keep => OpenFrame::keep(space, &ring.peers.state.own),
+            OverlayJob::Moved(who) => {
+                let Some(peer) = ring.peers.get(who) else {
+                    return Encoded::Gone;
+                };
+                OpenFrame::keep(space, &peer.peer_record)
+            }
             OverlayJob::Meet { by, who } => {
                 let Some(peer_record) = ring.peers.peer_record_of(cx.me, who) else {
                     return Encoded::Gone;

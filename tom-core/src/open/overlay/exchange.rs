@@ -37,7 +37,9 @@ pub(crate) fn learn<'a, H: Host<'a>>(
     };
     may_send_peer_record(cx, at)?;
     let from = cx.out.link(at).ok_or(DropReason::UnknownLink)?.handle;
-    let known = ring.peers.signed_at(handle_of(&peer_record.key));
+    let owner = handle_of(&peer_record.key);
+    let known = ring.peers.signed_at(owner);
+    let has_moved = ring.has_member_moved(owner, peer_record);
     let learnt = ring
         .peers
         .insert(peer_record, me, unix, skew, |peer_record| {
@@ -45,6 +47,9 @@ pub(crate) fn learn<'a, H: Host<'a>>(
         })?;
     if let Some(handle) = learnt {
         let newer = ring.peers.signed_at(handle) > known;
+        if newer && has_moved {
+            ring.note_move(cx, handle, peer_record, from);
+        }
         if handle == from && upkeep.needs_link(&ring, handle) {
             ring.tasks.schedule(PeriodicTask::Sign, now.plus(SETTLE));
         }

@@ -4,10 +4,14 @@ use super::{Aim, Requester, Ring, point};
 use crate::api::LinkId;
 use crate::context::Context;
 use crate::egress::{LinkRef, OverlayJob};
-use crate::open::neighbours::{Neighbour, head};
+use crate::open::neighbours::{Neighbour, head, seen_at};
 use crate::open::peers::FEW;
-use crate::wire::open::{MAX_BEAT, OpenFrame};
+use crate::time::Span;
+use crate::wire::open::{Beat, MAX_BEAT, OpenFrame};
 use crate::wire::{FRAME_HEAD_LEN, Handle};
+
+/// Moves take at most a quarter of a neighbour's budget for peer records. Spec OVL-44.
+const MOVE_PAUSE: Span = Span::from_secs(1);
 
 impl Ring<'_> {
     /// Queues PEERS. `wanted` asks for a sample in return.
@@ -31,9 +35,49 @@ impl Ring<'_> {
         let known = |listed: &u32| {
             *listed == head(cx.me) || self.peers.values().any(|peer| head(peer.handle) == *listed)
         };
-        if self.peers.knows_few() && self.state.place.size < FEW.into() && !heads.iter().all(known)
-        {
+        if self.is_among_few() && !heads.iter().all(known) {
             self.send_peers(cx, at, true);
+        }
+    }
+
+    fn is_among_few(&self) -> bool {
+        self.peers.knows_few() && self.state.place.size < FEW.into()
+    }
+
+    /// Whether a record that is about to be stored puts a member of a small network elsewhere. Spec OVL-44.
+    pub(crate) fn has_member_moved(&self, who: Handle, new: &Beat<'_>) -> bool {
+        let Some(stored) = self.peers.get(who).filter(|_| self.is_among_few()) else {
+            return false;
+        };
+        let old = stored.peer_record().and_then(|it| it.addresses);
+        let is_old = |address| old.into_iter().flatten().any(|it| it == address);
+        let mut addresses = new.addresses.into_iter().flatten().peekable();
+        (stored.serves || self.members.values().any(|it| it.handle == who))
+            && addresses.peek().is_some()
+            && !addresses.any(is_old)
+    }
+
+    /// Takes a member's new addresses from its verified record, and passes that on. Spec OVL-44.
+    pub(crate) fn note_move(
+        &mut self,
+        cx: &mut Context<'_>,
+        who: Handle,
+        record: &Beat<'_>,
+        from: Handle,
+    ) {
+        // A neighbour says in LINKS where it is.
+        if let Some(addresses) = record.addresses.filter(|_| !self.neighbours.contains(who)) {
+            self.members.note_move(who, addresses);
+        }
+        if cx.now < self.peers.state.next_move_at {
+            return;
+        }
+        self.peers.state.next_move_at = cx.now.plus(MOVE_PAUSE);
+        for neighbour in self.neighbours.values() {
+            let uses_ip = cx.out.link(neighbour.at).and_then(seen_at).is_some();
+            if uses_ip && ![who, from].contains(&neighbour.handle) {
+                cx.out.push_control(neighbour.at, OverlayJob::Moved(who));
+            }
         }
     }
 

@@ -147,6 +147,17 @@ impl<'a> Members<'a> {
         });
     }
 
+    /// A node's entry gets its new addresses, or goes if they give it another position.
+    pub(super) fn note_move(&mut self, handle: Handle, addresses: Candidates<'_>) {
+        self.0.retain(|member| {
+            if member.handle != handle {
+                return true;
+            }
+            member.addresses = pack(addresses);
+            member.position == position_of(handle, addresses)
+        });
+    }
+
     /// Notes a member that a neighbour has named, and returns its position.
     pub(crate) fn note_hint(
         &mut self,
