@@ -1,9 +1,10 @@
 """Runs the core's bench and whole engines under callgrind and compares the counts. Start it with .ci/steps/instructions."""
 
-import os
 import re
+import shutil
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 RECORDED = Path(__file__).with_suffix(".txt")
@@ -11,7 +12,7 @@ TOLERANCE = 0.02
 # Valgrind has no SHA instructions. In a single total, hashing would hide the engine's growth.
 COLUMNS = ("engine", "crypto", "misses")
 # Misses are those of data in the last of these caches. They depend on addresses, which vary a little between machines.
-# With 8 ways, the size of the environment alone moved them by a fifth.
+# Fewer ways would make that worse.
 CACHES = ["--cache-sim=yes", "--I1=32768,8,64", "--D1=32768,8,64", "--LL=262144,64,64"]
 MISS_TOLERANCE = 0.25
 CRYPTO = re.compile(
@@ -41,10 +42,19 @@ def read_profile(profile: Path) -> list[int]:
     return totals
 
 
+def run_in_fixed_place(command: list[str], bench: str) -> subprocess.CompletedProcess[str]:
+    """The environment and the program's path lie on its stack. Their size alone moves the misses by up to a fifth."""
+    env = {"PATH": "/usr/bin:/bin", "GLIBC_TUNABLES": TUNABLES}
+    with tempfile.TemporaryDirectory(dir="/tmp") as place:
+        shutil.copy(bench, f"{place}/bench")
+        whole = [*command, "./bench", "--count"]
+        return subprocess.run(whole, cwd=place, env=env, stdout=subprocess.PIPE, text=True, check=False)
+
+
 def measure(bench: str, folder: Path, *options: str) -> Counts:
     folder.mkdir(parents=True, exist_ok=True)
     command = [
-        "valgrind",
+        shutil.which("valgrind") or "valgrind",
         "--quiet",
         "--tool=callgrind",
         *CACHES,
@@ -53,12 +63,9 @@ def measure(bench: str, folder: Path, *options: str) -> Counts:
         "--dump-before=*::measure::checkpoint*",
         "--compress-strings=no",
         "--compress-pos=no",
-        f"--callgrind-out-file={folder}/dump",
-        bench,
-        "--count",
+        f"--callgrind-out-file={folder.resolve()}/dump",
     ]
-    env = {**os.environ, "GLIBC_TUNABLES": TUNABLES}
-    run = subprocess.run(command, env=env, stdout=subprocess.PIPE, text=True, check=False)
+    run = run_in_fixed_place(command, bench)
     if run.returncode != 0:
         sys.exit(f"{run.stdout}error: the bench failed")
     counts = {}
