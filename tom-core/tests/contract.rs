@@ -39,6 +39,13 @@ fn fill<S: Storage>(node: &Node<S>) -> Vec<u32> {
     node.table_usage().map(|table| table.len).collect()
 }
 
+/// When a node first stored something in custody.
+fn first_custody(transcript: &Transcript) -> Option<Instant> {
+    let record = b"Persist(Record { key: RecordKey { kind: Custody";
+    let mut stored = transcript.iter().filter(|(_, it)| it.starts_with(record));
+    stored.next().map(|(at, _)| *at)
+}
+
 /// Plays a tape with ticks at the moments `wake` names, given the node's deadline and the time.
 fn play_waking(
     options: &Options,
@@ -228,7 +235,12 @@ proptest! {
             let seed = options.node_seed(at);
             let fixed = Node::with_settings(RelayMcu::new(), keys(at), options.config(), seed, Instant::ZERO);
             let fixed = play(&mut fixed.expect("a valid configuration"), &house.tape);
-            assert_same(&first, &fixed);
+            // Fixed tables do without custody (CUS-3), so they agree with a heap until that needs it.
+            let end = first_custody(&first);
+            let before_end = |transcript: Transcript| -> Transcript {
+                transcript.into_iter().filter(|(at, _)| end.is_none_or(|end| *at < end)).collect()
+            };
+            assert_same(&before_end(first), &before_end(fixed));
         }
     }
 
