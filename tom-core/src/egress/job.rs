@@ -96,10 +96,8 @@ pub(crate) enum OverlayJob {
         nonce: u32,
         handle: Handle,
     },
-    /// This node's peer record, for the neighbour to store.
-    Keep,
-    /// The peer record of a member that has moved.
-    Moved(Handle),
+    /// A peer record for the neighbour to store: this node's, or that of a member that has moved.
+    Keep(Handle),
     Links {
         resend: bool,
     },

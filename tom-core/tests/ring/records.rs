@@ -90,7 +90,7 @@ fn passed_on(stage: &mut Stage, who: Who, at: &str) -> Vec<Who> {
 
 /// OVL-44.
 #[test]
-fn a_small_network_hears_of_one_move_a_second() {
+fn a_small_network_hears_of_each_members_moves_at_a_limited_rate() {
     let mut stage = Stage::new(computer());
     for (who, seen) in [(1, "10.0.0.2"), (60, "10.0.0.2"), (-60, "")] {
         stage.peer(who).seen = packed(seen);
@@ -103,7 +103,9 @@ fn a_small_network_hears_of_one_move_a_second() {
     assert_eq!(passed_on(&mut stage, 70, "10.0.0.2 10.0.0.3"), NOBODY);
     stage.run(1_000);
     assert_eq!(passed_on(&mut stage, 70, "10.0.0.4"), [60]);
-    assert_eq!(passed_on(&mut stage, 71, "10.0.0.4"), NOBODY);
+    assert_eq!(passed_on(&mut stage, 71, "10.0.0.4"), [60]);
+    stage.run(7_000);
+    assert_eq!(passed_on(&mut stage, 71, "10.0.0.3"), NOBODY, "too soon");
     stage.run(1_000);
     assert_eq!(
         passed_on(&mut stage, 70, "10.0.0.4"),

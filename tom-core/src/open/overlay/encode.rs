@@ -46,13 +46,11 @@ impl Overlay<'_> {
             }
             OverlayJob::Neighbour(what) => OpenFrame::neighbour(space, what),
             OverlayJob::Find { nonce, handle } => OpenFrame::find(space, nonce, handle),
-            OverlayJob::Keep if ring.peers.state.own.is_empty() => return Encoded::Gone,
-            OverlayJob::Keep => OpenFrame::keep(space, &ring.peers.state.own),
-            OverlayJob::Moved(who) => {
-                let Some(peer) = ring.peers.get(who) else {
+            OverlayJob::Keep(who) => {
+                let Some(peer_record) = ring.peers.peer_record_of(cx.me, who) else {
                     return Encoded::Gone;
                 };
-                OpenFrame::keep(space, &peer.peer_record)
+                OpenFrame::keep(space, peer_record)
             }
             OverlayJob::Meet { by, who } => {
                 let Some(peer_record) = ring.peers.peer_record_of(cx.me, who) else {

@@ -178,7 +178,7 @@ fn welcome(upkeep: &ring::Upkeep, ring: &mut ring::Ring<'_>, cx: &mut Context<'_
     let (routes, by_driver) = (link.routes(), link.dialed && !link.open.peers.requested);
     let stranger = link.dialed && link.relays && !upkeep.needs_link(ring, link.handle);
     if routes {
-        cx.out.push_control(at, OverlayJob::Keep);
+        cx.out.push_control(at, OverlayJob::Keep(cx.me));
         if ring.position().is_some() {
             cx.out.push_control(at, OverlayJob::Links { resend: false });
         }

@@ -36,7 +36,7 @@ pub(super) fn on_found<'a>(
     let answered = overlay.compat.note_answer(cx, at, nonce, contacts);
     let (idx, &Lookup { target, relays, .. }) = answered.ok_or(DropReason::ReachUnknown)?;
     if target == cx.me {
-        cx.out.push_control(at, OverlayJob::Keep);
+        cx.out.push_control(at, OverlayJob::Keep(cx.me));
     }
     overlay.ring.tasks.schedule(PeriodicTask::LookUp, cx.now);
     let known = overlay.ring.peers.signed_at(target);

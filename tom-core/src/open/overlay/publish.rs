@@ -65,7 +65,7 @@ pub(super) fn sign<'a>(host: &mut impl Host<'a>) {
 /// Sends our peer record to all active neighbours.
 fn tell_all_neighbours(ring: &ring::Ring<'_>, cx: &mut Context<'_>) {
     for neighbour in ring.neighbours.values() {
-        cx.out.push_control(neighbour.at, OverlayJob::Keep);
+        cx.out.push_control(neighbour.at, OverlayJob::Keep(cx.me));
     }
 }
 

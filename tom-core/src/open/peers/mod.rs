@@ -44,8 +44,6 @@ pub(crate) struct State {
     pub(crate) published_at: Option<Instant>,
     /// When the neighbours last got peer record and list although nothing had changed.
     pub(crate) refreshed_at: Instant,
-    /// Until then no further move is passed on. Spec OVL-44.
-    pub(crate) next_move_at: Instant,
     /// When a stranger's dial last came in.
     pub(crate) reached_at: Option<Instant>,
     /// Whether any has come in at this node's present addresses.

@@ -11,6 +11,8 @@ use crate::wire::{Candidate, CandidateList, Handle, TooShort};
 const PER_BLOCK: usize = 2;
 /// A node with fewer peer records than this asks for more whenever it can.
 pub(crate) const FEW: u32 = 16;
+/// So the moves of a few members take at most half of a neighbour's budget for peer records. Spec OVL-44.
+const MOVE_PAUSE: Span = Span::from_secs(8);
 /// A peer that could not be dialled is left alone for this long.
 pub(crate) const TRY_AGAIN: Span = Span::from_secs(60);
 
@@ -45,6 +47,8 @@ pub(crate) struct Peer {
     pub(crate) routes: bool,
     /// When a dial last failed.
     pub(crate) failed: Option<Instant>,
+    /// Until then no further move of it is passed on. Spec OVL-44.
+    next_move_at: Instant,
     /// The block its first public address is in; 0 for none.
     block: u64,
     pub(crate) peer_record: heapless::Vec<u8, MAX_BEAT>,
@@ -105,6 +109,16 @@ impl Peers<'_> {
         self.table.by_key(&handle.0)
     }
 
+    /// Whether a move of this peer may be passed on now. If so, its pause begins.
+    pub(crate) fn admit_move(&mut self, handle: Handle, now: Instant) -> bool {
+        let peer = self.table.by_key_mut(&handle.0);
+        let Some(peer) = peer.filter(|peer| peer.next_move_at <= now) else {
+            return false;
+        };
+        peer.next_move_at = now.plus(MOVE_PAUSE);
+        true
+    }
+
     /// When the stored peer record of a handle was signed, or 0 if there is none.
     pub(crate) fn signed_at(&self, handle: Handle) -> u32 {
         self.get(handle).map_or(0, |peer| peer.time)
@@ -155,6 +169,7 @@ impl Peers<'_> {
             time: peer_record.head.time,
             serves: peer_record.head.serves,
             failed: None,
+            next_move_at: Instant::ZERO,
             routes: peer_record.routes,
             block,
             peer_record: peer_record.as_bytes().try_into().unwrap_or_default(),

@@ -6,12 +6,8 @@ use crate::context::Context;
 use crate::egress::{LinkRef, OverlayJob};
 use crate::open::neighbours::{Neighbour, head, seen_at};
 use crate::open::peers::FEW;
-use crate::time::Span;
 use crate::wire::open::{Beat, MAX_BEAT, OpenFrame};
-use crate::wire::{FRAME_HEAD_LEN, Handle};
-
-/// Moves take at most a quarter of a neighbour's budget for peer records. Spec OVL-44.
-const MOVE_PAUSE: Span = Span::from_secs(1);
+use crate::wire::{Candidates, FRAME_HEAD_LEN, Handle};
 
 impl Ring<'_> {
     /// Queues PEERS. `wanted` asks for a sample in return.
@@ -50,11 +46,10 @@ impl Ring<'_> {
             return false;
         };
         let old = stored.peer_record().and_then(|it| it.addresses);
-        let is_old = |address| old.into_iter().flatten().any(|it| it == address);
-        let mut addresses = new.addresses.into_iter().flatten().peekable();
+        let is_old = |address| old.is_some_and(|mut old| old.any(|it| it == address));
+        let is_elsewhere = |mut new: Candidates<'_>| new.count() > 0 && !new.any(is_old);
         (stored.serves || self.members.values().any(|it| it.handle == who))
-            && addresses.peek().is_some()
-            && !addresses.any(is_old)
+            && new.addresses.is_some_and(is_elsewhere)
     }
 
     /// Takes a member's new addresses from its verified record, and passes that on. Spec OVL-44.
@@ -69,14 +64,13 @@ impl Ring<'_> {
         if let Some(addresses) = record.addresses.filter(|_| !self.neighbours.contains(who)) {
             self.members.note_move(who, addresses);
         }
-        if cx.now < self.peers.state.next_move_at {
+        if !self.peers.admit_move(who, cx.now) {
             return;
         }
-        self.peers.state.next_move_at = cx.now.plus(MOVE_PAUSE);
         for neighbour in self.neighbours.values() {
             let uses_ip = cx.out.link(neighbour.at).and_then(seen_at).is_some();
             if uses_ip && ![who, from].contains(&neighbour.handle) {
-                cx.out.push_control(neighbour.at, OverlayJob::Moved(who));
+                cx.out.push_control(neighbour.at, OverlayJob::Keep(who));
             }
         }
     }
