@@ -53,13 +53,16 @@ fn is_tab(peer: &Peer) -> bool {
     peer.places().eq([crate::web::NO_HOST])
 }
 
-/// Whether it is a name, and none of those that are reserved for one machine or network: by RFC 6761, RFC 6762,
-/// RFC 8375 and ICANN.
+/// Whether it is a name that the public DNS may have. Its last label is then no number (RFC 1123), and none of those
+/// that stand for one machine or network: by RFC 6761, RFC 6762 and its appendix G, and RFC 8375.
 fn is_public_name(host: &str) -> bool {
-    let name = format!(".{}", host.trim_end_matches('.').to_ascii_lowercase());
-    let local = [".localhost", ".local", ".home.arpa", ".internal"];
-    let is_address = host.contains(':') || host.parse::<IpAddr>().is_ok();
-    !is_address && !local.iter().any(|domain| name.ends_with(domain))
+    let local = "localhost local arpa intranet internal private corp home lan";
+    let Some((_, last)) = host.trim_end_matches('.').rsplit_once('.') else {
+        return false;
+    };
+    !host.contains(':')
+        && last.starts_with(|first: char| first.is_ascii_alphabetic())
+        && !local.split(' ').any(|it| it.eq_ignore_ascii_case(last))
 }
 
 /// Whether strangers can probably dial it. Most homes have a firewall for IPv6, and many have no IPv6.

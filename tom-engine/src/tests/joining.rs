@@ -184,6 +184,8 @@ fn an_invite_warns_unless_its_relay_can_be_dialled_from_outside() {
         ("[2a00:1::1]:1", Some("needs IPv6")),
         ("localhost:1", Some("nobody outside")),
         ("Printer.local.:1", Some("nobody outside")),
+        ("nas:1", Some("nobody outside")),
+        ("nas.lan:1", Some("nobody outside")),
         ("[fe80::1%eth0]:1", Some("nobody outside")),
         ("relay.example:1", None),
     ] {
