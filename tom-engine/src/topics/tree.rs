@@ -266,7 +266,9 @@ impl Subscription {
     pub(super) fn on_prune(&mut self, from: PublicKey) {
         if let Some(peer) = self.peers.get_mut(&from) {
             peer.is_eager = false;
-            peer.to_name.extend(peer.to_send.drain(..));
+            while let Some(id) = peer.to_send.pop_front() {
+                peer.to_name.push_back(id);
+            }
         }
     }
 
@@ -366,8 +368,7 @@ impl Subscription {
             }
             if is_time_to_name {
                 // More frames at once would push each other out.
-                let count = peer.to_name.len().min(MAX_REPLAY);
-                let due = peer.to_name.drain(..count);
+                let due = core::iter::from_fn(|| peer.to_name.pop_front()).take(MAX_REPLAY);
                 let to_name: Vec<ShortId> = due.filter(|id| self.cache.has(id)).collect();
                 for ids in to_name.chunks(MAX_ITEMS) {
                     self.topic.send(cx, *key, &Frame::Have(ids));
