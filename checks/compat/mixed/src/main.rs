@@ -107,9 +107,9 @@ impl Trial {
             self.net.run(2 * SECOND);
         }
         self.net.run(30 * SECOND);
-        // A sender of 0.1 that has many lookups under way may find no holder before its second round, a minute later.
-        // That hits whoever it writes to last, of either release.
-        for (old, wait) in [(false, 40), (true, 20)] {
+        // A sender of 0.1 may find the right holders only in its second round. That ends up to 90 s after the message:
+        // the custody wait, two lookups, and between them a minute, give or take a quarter.
+        for (old, wait) in [(false, 60), (true, 20)] {
             for &node in senders {
                 if self.net.hosts[node].old == old {
                     self.net.stop(node);
