@@ -75,3 +75,7 @@ def save() -> None:
     else:
         print(f"{ARCHIVE} cannot be written, and stays as it was", file=sys.stderr)
         part.unlink(missing_ok=True)
+
+
+if __name__ == "__main__":
+    {"restore": restore, "save": save}[sys.argv[1]]()

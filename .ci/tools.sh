@@ -54,6 +54,13 @@ need_cargo_c() {
   PATH=$root/alone:$PATH
 }
 
+# Its version has several lines, which has_version cannot judge.
+need_nextest() {
+  local version=0.9.132
+  fetch_conda cargo-nextest "$version" || need_crate cargo-nextest "$version"
+  PATH=$TOOLS/cargo-nextest-$version/bin:$PATH
+}
+
 # Verifpal is under the GPL: run it, but never link it. It asks for a newer Rust than it needs.
 need_verifpal() { OPT_LEVEL=1 need_crate verifpal 1.6.7 --ignore-rust-version; }
 

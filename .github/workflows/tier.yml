@@ -1,4 +1,4 @@
-# One tier of the gate. gate.yml and release.yml say when.
+# One tier or job of the gate. gate.yml and release.yml say when.
 name: tier
 
 on:
@@ -8,8 +8,8 @@ on:
         description: The word for .ci/run
         type: string
         default: ''
-      options:
-        description: Further words for .ci/run
+      seed:
+        description: Another seed than the tier's own
         type: string
         default: ''
       rust:
@@ -35,7 +35,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          # The checks of compatibility build earlier releases.
+          # The checks of compatibility build the last release.
           fetch-depth: 0
           persist-credentials: false
       - name: Install what the gate does not install itself
@@ -46,22 +46,21 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      # Pinned tools, the commands of earlier releases, and compiled outside crates. No result of a check is among them.
+      # Pinned tools, the last release's command, and compiled outside crates. No result of a check is among them.
       - uses: actions/cache@v5
         with:
           path: ~/.cache/tom-tools
           key: tools-${{ inputs.tier }}-${{ hashFiles('.ci/**', '**/Cargo.lock', 'Cargo.toml') }}
           restore-keys: tools-${{ inputs.tier }}-
       - name: Fetch the simulator's data sets
-        if: inputs.tier == 'release'
+        if: inputs.tier == 'data_sets'
         env:
           URL: ${{ secrets.SIM_DATA_URL }}
-        # Without them only the step data_sets fails.
-        continue-on-error: true
         run: |
           mkdir "$RUNNER_TEMP/data"
           curl --fail --silent --location "$URL" | tar -x -C "$RUNNER_TEMP/data"
           echo "TOM_SIM_DATA=$RUNNER_TEMP/data" >>"$GITHUB_ENV"
-      - run: .ci/run --keep-going ${{ inputs.tier }} ${{ inputs.options }}
+      - run: .ci/run --keep-going ${{ inputs.tier }}
         env:
+          TOM_SEED: ${{ inputs.seed }}
           TOM_RUST: ${{ inputs.rust }}

@@ -266,7 +266,8 @@ impl Mortal {
 /// it meanwhile.
 pub fn fixed_address() -> SocketAddr {
     static COUNT: AtomicU32 = AtomicU32::new(0);
-    let first = std::process::id() % 200 * 100;
+    // Under nextest each test is a process, and those that run at once must not start at the same port.
+    let first = std::process::id() % 2_000 * 10;
     (0..1_000)
         .map(|_| 10_000 + (first + COUNT.fetch_add(1, Ordering::Relaxed)) % 20_000)
         .map(|port| SocketAddr::from(([127, 0, 0, 1], port as u16)))

@@ -1,0 +1,79 @@
+# Which jobs each tier of the gate has, and in which order they run. Start it with .ci/run.
+# A job is a step with its arguments, joined by `+`. README.md says what each step checks.
+
+# $(call each,STEP,ARGUMENTS): one job for each argument.
+each = $(addprefix $1+,$2)
+# $(call in_turn,JOBS): each job waits for the one before it.
+in_turn = $(if $(word 2,$1),$(eval $(word 2,$1): $(firstword $1))$(call in_turn,$(wordlist 2,$(words $1),$1)))
+
+QUICK := format spec sizes rooms floors versions one_build verdict python added
+COMPAT := $(call each,compat,data nodes libraries commands interfaces)
+CASE_FILES := $(wildcard $(addprefix ../checks/cases/,$(addsuffix [0-9]*.sh,scripts/ everyday/ ./ guards/ proxy/ presence/ simulator/)))
+CASES := $(call each,cases,$(subst /./,/,$(CASE_FILES:../%=%)))
+CONFORMANCE := $(call each,conformance,released python rust c go)
+HUNT := $(call each,hunt,1..29 30..49 50..70 1..20+--twins)
+WEB_IN_NODE := $(call each,web_smoke,node sdk local sends readers restart codes)
+WEB_IN_BROWSER := $(call each,web_smoke,demo packages)
+PORTS := $(call each,ports,rust c go skeletons)
+
+# The steps with several jobs.
+compat: $(COMPAT) compat+features compat+browser ; @:
+cases: $(CASES) ; @:
+conformance: $(CONFORMANCE) ; @:
+hunt: $(HUNT) ; @:
+web_smoke: $(WEB_IN_NODE) $(WEB_IN_BROWSER) ; @:
+ports: $(PORTS) ; @:
+
+ifeq ($(MAKECMDGOALS),check)
+  MAIN := $(QUICK) lints bare protocol_tests
+endif
+
+ifeq ($(MAKECMDGOALS),merge)
+  # The lints come first, so that they fail first. Beside the waiting jobs, a page would take minutes to open.
+  MAIN := $(QUICK) paths deny book lints docs first_command build protocol_tests tests compat+browser $(WEB_IN_BROWSER)
+  BUILDS := tools javascript_build c_build firmware_builds
+  BACKGROUND := $(BUILDS) bare compat+features sim_smoke $(HUNT)
+  # Longest first.
+  WAITING := matrix $(CONFORMANCE) $(COMPAT) wheel doors sensor bridge c javascript $(CASES) $(WEB_IN_NODE)
+  WAITING += nat_smoke recording footprint api examples
+
+  sim_smoke: build
+  compat+browser: javascript_build
+  $(WAITING): $(lastword $(MAIN)) $(lastword $(BUILDS))
+endif
+
+ifeq ($(MAKECMDGOALS),release)
+  MAIN := workflows $(PORTS) manual natlab carriers radio mcp groups files firmware archives devices
+  MAIN += programs crates dist routers
+  BACKGROUND := engines sim mutants fuzz instructions semver coverage spin verifpal constant_time
+  ALONE := nat_goals throughput load web
+endif
+
+# Hosted CI gives each of these a machine of its own.
+WEEKLY := large soak cluster data_sets device_hunt mixed $(call each,ports,python python_tests released) all_mutants
+WEEKLY += advisories features workspace benches boards all_bare all_routers systems home_assistant readme
+WEEKLY += wheel_large links beside_tcp ignored timed
+
+ifeq ($(MAKECMDGOALS),weekly)
+  ALONE := $(WEEKLY)
+endif
+
+ifeq ($(MAKECMDGOALS),night)
+  MAIN := long_hunt
+endif
+
+$(call in_turn,$(MAIN))
+$(call in_turn,$(BACKGROUND))
+$(call in_turn,$(ALONE))
+$(firstword $(ALONE)): $(MAIN) $(BACKGROUND)
+# At 19, a job that holds one of cargo's locks would keep the others waiting for minutes.
+$(BACKGROUND): private NICENESS := 10
+NICENESS := 0
+
+check merge release weekly night: $(MAIN) $(BACKGROUND) $(WAITING) $(ALONE) ; @:
+
+list_weekly: ; @echo $(WEEKLY)
+
+Makefile: ;
+
+%: ; @nice -n $(NICENESS) ./job $(subst +, ,$@)
