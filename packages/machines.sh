@@ -26,5 +26,5 @@ describe_binary() {
   # shellcheck disable=SC2034
   if [[ ${1##*/} == tom-radio-* ]]; then FILE_NAME=tom-radio; else FILE_NAME=tom; fi
   # shellcheck disable=SC2034
-  VERSION=$(sed -n 's/^version = ".*+\(.*\)"/\1/p' "$(dirname "${BASH_SOURCE[0]}")/../Cargo.toml")
+  VERSION=$(sed -n 's/^version = "\(.*\)"/\1/p' "$(dirname "${BASH_SOURCE[0]}")/../Cargo.toml")
 }

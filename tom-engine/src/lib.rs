@@ -155,16 +155,6 @@ pub use services::grant_in_record;
 pub use spool::SpoolLimits;
 pub use store_key::StoreKey;
 
-/// The release, such as `0.6.0`. The crates' version has it behind a plus.
-#[doc(hidden)]
-pub const RELEASE: &str = {
-    let mut rest = env!("CARGO_PKG_VERSION");
-    while rest.as_bytes()[0] != b'+' {
-        rest = rest.split_at(1).1;
-    }
-    rest.split_at(1).1
-};
-
 /// A router's build has only ports for messages. The linker drops the other rooms.
 const HAS_STREAMS: bool = !cfg!(tom_router);
 /// A tab has no carriers, and no room for their code.

@@ -13,7 +13,7 @@ const URL = "http://127.0.0.1:8080";
 
 test("its panel chats, its command adds a working example, and it offers `tom mcp`", async (t) => {
   const [home, data, project] = [await native(t), folder(), folder()];
-  await cp(EXTENSION, join(data, "extensions/tom-protocol.tom-0.7.0"), { recursive: true });
+  await cp(EXTENSION, join(data, "extensions/tom-protocol.tom-0.8.0"), { recursive: true });
   for (const [scope, settings] of Object.entries({
     Machine: { "tom.command": TOM, "tom.name": "Editor" },
     User: { "workbench.startupEditor": "none" },

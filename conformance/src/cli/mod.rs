@@ -39,7 +39,7 @@ use {left_out as generate, left_out as musts, left_out as mutants};
 
 /// Checks that an implementation in any language conforms to ToM.
 #[derive(Debug, Parser)]
-#[command(name = "tom-conformance", version = tom_engine::RELEASE, arg_required_else_help = true)]
+#[command(name = "tom-conformance", version, arg_required_else_help = true)]
 struct Cli {
     #[command(subcommand)]
     what: What,

@@ -185,7 +185,7 @@ impl<'a> Tally<'a> {
         }
         let took = now().duration_since(self.begun);
         Results {
-            suite: tom_engine::RELEASE.to_owned(),
+            suite: env!("CARGO_PKG_VERSION").to_owned(),
             profile: self.profile(),
             port: self.port,
             took_ms: u64::try_from(took.as_millis()).unwrap_or(u64::MAX),

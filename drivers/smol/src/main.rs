@@ -19,7 +19,7 @@ use tom_smol::{Client, Driver, Identity, Message, Options};
 
 /// Bytes from A to B without a server, over Noise and UDP.
 #[derive(Debug, Parser)]
-#[command(version = tom_engine::RELEASE)]
+#[command(version)]
 struct Args {
     /// The file that holds this node's secret; made when it is not there. Without it the node is somebody new
     #[arg(long, value_name = "FILE")]

@@ -159,7 +159,10 @@ fn a_wrong_request_gets_an_error_and_the_connection_stays_usable() {
             assert_eq!(api.next().unwrap()["input"], true, "{line}");
         }
         let version = api.ask(json!({ "do": "version", "unknown": 1 }));
-        assert_eq!(version, json!({ "api": 6, "release": tom_engine::RELEASE }));
+        assert_eq!(
+            version,
+            json!({ "api": 6, "release": env!("CARGO_PKG_VERSION") })
+        );
         api.write(b"\xff\n");
         assert_eq!(api.next(), None);
     }

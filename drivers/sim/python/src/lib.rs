@@ -204,7 +204,7 @@ fn vary(
 /// The native module under `tom_sim`.
 #[pymodule]
 fn _tom_sim(module: &Bound<'_, PyModule>) -> PyResult<()> {
-    module.add("VERSION", tom_engine::RELEASE)?;
+    module.add("VERSION", env!("CARGO_PKG_VERSION"))?;
     module.add("COMMIT", env!("TOM_SIM_COMMIT"))?;
     module.add_class::<sim::Sim>()?;
     module.add_function(wrap_pyfunction!(outcomes, module)?)?;

@@ -32,7 +32,7 @@ use crate::run::Verdict;
 
 /// Thousands of ToM nodes from one seed, faults included.
 #[derive(Debug, Parser)]
-#[command(name = "tom-sim", version = tom_engine::RELEASE, arg_required_else_help = true)]
+#[command(name = "tom-sim", version, arg_required_else_help = true)]
 struct Cli {
     /// Activate a bug planted in the core
     #[cfg(tom_planted)]

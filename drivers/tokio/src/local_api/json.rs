@@ -43,7 +43,7 @@ pub async fn status(client: &Client) -> Result<Value, Error> {
             .into();
     }
     let driver = DriverStatus {
-        release: Some(tom_engine::RELEASE.into()),
+        release: Some(env!("CARGO_PKG_VERSION").into()),
         listen: report.listen.to_string(),
         tcp: report.tcp.iter().map(ToString::to_string).collect(),
         proxy: report.proxy.map(|proxy| proxy.to_string()),

@@ -250,7 +250,7 @@ async fn answer(
         Request::Auth { .. } => bail!(WrongInput("this connection needs no token".into())),
         Request::Version => json!(super::answers::Version {
             api: api::VERSION,
-            release: tom_engine::RELEASE.into(),
+            release: env!("CARGO_PKG_VERSION").into(),
             embedded: server.shutdown.receiver_count() == 0,
         }),
         Request::Send { wait_ms, .. } => {

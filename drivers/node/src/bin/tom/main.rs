@@ -45,7 +45,7 @@ use {
 /// Messages from A to B with no server: sealed end to end, carried by neighbours, delivered only
 /// when the recipient has proven it.
 #[derive(Debug, Parser)]
-#[command(name = "tom", version = tom_engine::RELEASE, arg_required_else_help = true)]
+#[command(name = "tom", version, arg_required_else_help = true)]
 struct Cli {
     #[command(flatten)]
     pub(crate) common: Common,

@@ -150,7 +150,7 @@ impl ServerHandler for Server {
             None => INSTRUCTIONS.to_owned(),
         };
         ServerConfig::new(ServerCapabilities::builder().enable_tools().build())
-            .with_server_info(Implementation::new("tom", tom_engine::RELEASE))
+            .with_server_info(Implementation::new("tom", env!("CARGO_PKG_VERSION")))
             .with_instructions(instructions)
     }
 
