@@ -122,24 +122,22 @@ def take_turns(contenders: list[Contender], path: str = "over a relay") -> Itera
 
 
 def core() -> Iterator[Row]:
-    def rate(report: str, name: str) -> float:
+    def rate(name: str) -> float:
         return float(re.findall(rf"(?m)^  {name}.*? (\d+)/s", report)[0])
 
     parts = ("relay", "session", "contact", "--quick")
-    old = programs.bench("tom-core", "engine", *parts, features="alloc", root=programs.release())
-    new = programs.bench("tom-core", "engine", *parts, features="alloc,simd")
+    report = programs.bench("tom-core", "engine", *parts, features="alloc,simd")
     what = "core: forward 256 B to one neighbour"
     yield Row(what, "`prns-core` 0.3.7", float(programs.output(programs.peer("prns_core"))))
-    yield Row(what, "ToM, with accounts", rate(new, "with accounts, 2 neighbours"))
+    yield Row(what, "ToM, with accounts", rate("with accounts, 2 neighbours"))
     for what, name in (
         ("forward 256 B among 10,000 people", "forward 256 B, 256 neighbours"),
         ("200 B proven in a session", "200 B there and proven, window 16"),
         ("first contact", "first contact"),
     ):
-        yield Row(f"core: {what}", "ToM 0.2", rate(old, name))
-        yield Row(f"core: {what}", "ToM", rate(new, name))
+        yield Row(f"core: {what}", "ToM", rate(name))
         if what.startswith("forward"):
-            yield Row(f"core: {what}", "ToM, with accounts", rate(new, "with accounts, 256 neighbours"))
+            yield Row(f"core: {what}", "ToM, with accounts", rate("with accounts, 256 neighbours"))
 
 
 def stores() -> Iterator[Row]:

@@ -16,7 +16,6 @@ SENDME = "0.37.1"
 WORMHOLE = "0.24.0"
 IROH = "1.4.1"
 IROH_GOSSIP = "0.101.0"
-RELEASE = "4d8f416b"
 
 
 def output(*command: str | Path, cwd: Path = ROOT) -> str:
@@ -29,10 +28,9 @@ def own(package: str, kind: str, name: str) -> Path:
     return TARGET / "release" / ("examples" if kind == "example" else "") / name
 
 
-def bench(package: str, name: str, *arguments: str, features: str = "", root: Path = ROOT) -> str:
-    target = TARGET if root == ROOT else root / "target"
+def bench(package: str, name: str, *arguments: str, features: str = "") -> str:
     cargo = ["cargo", "bench", "--quiet", "-p", package, "--bench", name, "--features", features]
-    return output(*cargo, "--target-dir", target, "--", *arguments, cwd=root)
+    return output(*cargo, "--target-dir", TARGET, "--", *arguments)
 
 
 def tom() -> Path:
@@ -53,15 +51,6 @@ def peer(name: str) -> Path:
 def iroh() -> Path:
     output("cargo", "build", "--release", "--quiet", "--locked", "--target-dir", OWN / "iroh", cwd=HERE / "iroh")
     return OWN / "iroh/release/beside-iroh"
-
-
-def release() -> Path:
-    """The sources of release 0.2."""
-    folder = OWN / RELEASE
-    if not folder.exists():
-        output("git", "archive", f"--prefix={RELEASE}/", "-o", OWN / "release.tar", RELEASE)
-        output("tar", "-xf", "release.tar", cwd=OWN)
-    return folder
 
 
 def reticulum() -> list[Path]:

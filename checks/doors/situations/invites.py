@@ -30,7 +30,7 @@ FORMS: dict[str, Form] = {
     "in HTML": lambda peer: f'<a href="tom://{peer.address}@{DEAD_PLACE}?name=Ann&amp;at={place_of(peer)}">Ann</a>',
     "in a page's link": lambda peer: f"{PAGE}#{peer.invite}",
     "in an escaped link": lambda peer: f"{PAGE}#{quote(peer.invite, safe='')}",
-    "with the commas of release 0.1": lambda peer: f"tom://{peer.address}@{DEAD_PLACE},{place_of(peer)}?name=Ann",
+    "with commas between its places": lambda peer: f"tom://{peer.address}@{DEAD_PLACE},{place_of(peer)}?name=Ann",
     "as ADDRESS@HOST:PORT": lambda peer: f"{peer.address}@{place_of(peer)}",
 }
 BROKEN = {

@@ -124,7 +124,7 @@ elsewhere(
 )
 elsewhere(
     "awaits_unpin",
-    "it needs a friend who goes back to an earlier release",
+    "it needs a friend who stops offering post-quantum keys",
     "tom-engine/src/tests/above/waits.rs",
     "a_pinned_recipient_that_has_turned_classical_needs_an_unpin",
 )

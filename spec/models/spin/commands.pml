@@ -6,7 +6,7 @@
  *   SNAPSHOT          the owner is put back to a copy whose queue still has a settled command
  *
  * Faults:
- *   OLD_DESIGN        release 0.6, with the next five faults
+ *   FIVE_FAULTS       the next five faults together
  *   TAKES_SEAL        the device also accepts a command in a 0-RTT message (against DEV-24)
  *   KEEPS_OTHERS      accepting a command bars no other session (against DEV-24)
  *   KEEPS_PENDING     it bars no pending handshake (against DEV-24)
@@ -32,11 +32,11 @@ mtype = {
   given_up      /* none runs after the owner has taken its refusal */
 };
 
-#define takes_seal (TAKES_SEAL || OLD_DESIGN)
-#define keeps_others (KEEPS_OTHERS || OLD_DESIGN)
-#define keeps_pending (KEEPS_PENDING || OLD_DESIGN)
-#define gateway_time (GATEWAY_TIME || OLD_DESIGN)
-#define proves_third (PROVES_THIRD || OLD_DESIGN)
+#define takes_seal (TAKES_SEAL || FIVE_FAULTS)
+#define keeps_others (KEEPS_OTHERS || FIVE_FAULTS)
+#define keeps_pending (KEEPS_PENDING || FIVE_FAULTS)
+#define gateway_time (GATEWAY_TIME || FIVE_FAULTS)
+#define proves_third (PROVES_THIRD || FIVE_FAULTS)
 
 #define COMMANDS 2
 /* So many at once. Their places are used again, so there is no limit to the resets or to the sessions in all. */
