@@ -1,9 +1,10 @@
 //! Runs a port as a subprocess. Each request must get one line back in time. Spec CNF-1.
 
+mod group;
 mod v2;
 
 use std::io::{BufRead, BufReader, Read, Write};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TryRecvError, sync_channel};
 use std::time::Duration;
 
@@ -12,6 +13,7 @@ use serde_json::{Map, Value};
 
 use crate::profile::{Asked, ProfileV2};
 use crate::run::Plan;
+pub(crate) use group::Group;
 use v2::{Translated, Translator};
 
 /// The longest line a port may write, in bytes.
@@ -37,12 +39,15 @@ pub enum Fault {
     /// Its output is not a valid reply.
     #[error("the port wrote no answer: {0}")]
     Rubbish(String),
+    /// Its reply to `hello` claims nothing that the suite can test.
+    #[error("the port claims {0}")]
+    Claim(String),
 }
 
 /// A running port.
 #[derive(Debug)]
 pub struct Process {
-    child: Child,
+    group: Group,
     /// A separate thread writes these, so a port that does not read cannot block the runner.
     requests: Option<SyncSender<String>>,
     lines: Receiver<Vec<u8>>,
@@ -71,14 +76,15 @@ impl Process {
             .ok_or_else(|| Fault::Start("the command is empty".to_owned()))?;
         let schema: Value = serde_json::from_str(REPLY).map_err(|error| fault(&error))?;
         let schema = jsonschema::validator_for(&schema).map_err(|error| fault(&error))?;
-        let mut child = Command::new(program)
+        let mut command = Command::new(program);
+        command
             .args(arguments)
             .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()
-            .map_err(|error| fault(&format!("{program}: {error}")))?;
-        let stdout = child.stdout.take();
-        let requests = child.stdin.take().map(|mut stdin| {
+            .stdout(Stdio::piped());
+        let mut group =
+            Group::spawn(&mut command).map_err(|error| fault(&format!("{program}: {error}")))?;
+        let stdout = group.leader.stdout.take();
+        let requests = group.leader.stdin.take().map(|mut stdin| {
             let (requests, waiting) = sync_channel::<String>(1);
             std::thread::spawn(move || {
                 for line in waiting {
@@ -104,7 +110,7 @@ impl Process {
             }
         });
         Ok(Self {
-            child,
+            group,
             requests,
             lines,
             schema,
@@ -222,7 +228,7 @@ impl Process {
     fn ended(&mut self) -> Fault {
         // Its output is closed. Wait briefly for the exit status.
         for _ in 0..300 {
-            if let Ok(Some(status)) = self.child.try_wait() {
+            if let Ok(Some(status)) = self.group.leader.try_wait() {
                 return Fault::Crash(status.to_string());
             }
             std::thread::sleep(Duration::from_millis(10));
@@ -239,16 +245,15 @@ impl crate::transcript::Seat for Process {
     }
 }
 
+/// Gives the port a moment to end by itself, before its group is killed.
 impl Drop for Process {
     fn drop(&mut self) {
         drop(self.requests.take());
         for _ in 0..20 {
-            if matches!(self.child.try_wait(), Ok(Some(_))) {
+            if matches!(self.group.leader.try_wait(), Ok(Some(_))) {
                 return;
             }
             std::thread::sleep(Duration::from_millis(5));
         }
-        let _gone = self.child.kill();
-        let _status = self.child.wait();
     }
 }

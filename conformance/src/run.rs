@@ -15,10 +15,12 @@ use crate::cases::{Case, File, Group, request, story};
 use crate::files::stem;
 use crate::judge::{Diff, Status, judge};
 use crate::process::{Fault, Process};
-use crate::profile::{Addon, Asked, Extension, Profile, Selection, Version, Wanted};
+use crate::profile::{Addon, Asked, Extension, Profile, Selection, VERSION, Version, Wanted};
 use crate::transcript::{self, Seat as _, Transcript};
 pub(crate) use tally::{Support, Tally};
 
+/// How long one answer may take, unless a plan says otherwise.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(5);
 /// How often a port may keep the runner waiting in vain. Other faults cost no time, and have no limit.
 const HANGS: u32 = 20;
 
@@ -45,7 +47,7 @@ impl<'a> Plan<'a> {
         Self {
             port,
             profile,
-            patience: Duration::from_secs(5),
+            patience: PATIENCE,
             known: BTreeSet::new(),
             first: false,
             only: None,
@@ -86,7 +88,23 @@ pub struct Hello {
 }
 
 impl Hello {
-    /// The version of the profiles that it claims. Any older claim counts as 0.2.
+    /// Asks a port, and refuses a version that the suite does not know.
+    pub(crate) fn of(port: &mut impl transcript::Seat<Fault = Fault>) -> Result<Self, Fault> {
+        let reply = port.ask(&request("hello", &Value::Null))?;
+        let hello: Self =
+            serde_json::from_value(reply).map_err(|error| Fault::Rubbish(error.to_string()))?;
+        if hello.book != VERSION && Version::named(&hello.book).is_none() {
+            return Err(Fault::Claim(format!(
+                "version {:?}, which this suite does not know. `spec` is the version of the profiles, not of a release: \
+                 reply to `hello` with \"spec\":\"{}\", or use a newer suite",
+                hello.book,
+                Version::NEWEST.name()
+            )));
+        }
+        Ok(hello)
+    }
+
+    /// The version in which it is asked for `sensor`, `client` or `member`. Version 0.1 has none of them, and counts as 0.2.
     pub(crate) fn claimed_version(&self) -> Version {
         Version::named(&self.book).unwrap_or(Version::V0_2)
     }
@@ -252,7 +270,7 @@ impl transcript::Seat for Seat<'_> {
 /// Runs all cases of the files, and all transcripts, that belong to the plan's profile.
 ///
 /// # Errors
-/// The port does not even say hello.
+/// The port does not even say hello, or claims an unknown version.
 pub fn run(
     plan: &Plan<'_>,
     files: &[(PathBuf, File)],
@@ -264,7 +282,7 @@ pub fn run(
 /// Like [`run`], but also runs the cases of these extensions.
 ///
 /// # Errors
-/// The port does not even say hello.
+/// The port does not even say hello, or claims an unknown version.
 pub fn run_with(
     plan: &Plan<'_>,
     extensions: &BTreeSet<Extension>,
@@ -292,9 +310,7 @@ pub(crate) fn run_observed<'a>(
         process: None,
         hangs: 0,
     };
-    let hello = seat.ask(&request("hello", &Value::Null))?;
-    let hello: Hello =
-        serde_json::from_value(hello).map_err(|error| Fault::Rubbish(error.to_string()))?;
+    let hello = Hello::of(&mut seat)?;
     let mut tally = Tally::new(plan, asked, hello, begun);
     let mut selected = select(plan, asked, files, transcripts);
     selected.retain(|it| tally.admits(it.is_named(plan)));

@@ -172,7 +172,7 @@ fn a_broken_vector_file_is_told_with_its_name_and_place() {
         assert_ne!(broken, good, "{from}");
         std::fs::write(&path, broken).unwrap();
         let command = Command::new(env!("CARGO_BIN_EXE_tom-conformance"))
-            .args(["run", "--port", "true", "--vectors"])
+            .args(["run", "--profile=codec", "--port", "true", "--vectors"])
             .arg(directory.path())
             .output()
             .unwrap();

@@ -2,11 +2,13 @@
 #![expect(clippy::unwrap_used, reason = "a failing helper fails its test")]
 
 mod bad_ports;
+mod claims;
 mod closed_output;
 mod common;
 mod lying_ports;
 mod musts;
 mod other_ports;
+mod process_groups;
 mod reference;
 mod soak;
 mod transcripts;

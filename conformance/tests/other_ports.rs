@@ -15,7 +15,7 @@ use tom_conformance::run::{Plan, Results, run};
 use tom_conformance::transcript::{self, Seat, Transcript, play, shrink};
 use tom_port::Port;
 
-use crate::common::reference;
+use crate::common::edited;
 
 fn home(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
@@ -23,12 +23,6 @@ fn home(path: &str) -> PathBuf {
 
 fn recorded(name: &str) -> Transcript {
     transcript::read(&home(&format!("transcripts/{name}.json"))).unwrap()
-}
-
-/// The reference, whose replies pass through this `sed` script.
-fn edited(script: &str) -> String {
-    let pipe = format!("{} | sed -u {}", reference(), shell_words::quote(script));
-    format!("sh -c {}", shell_words::quote(&pipe))
 }
 
 /// Runs one file of vectors.

@@ -30,7 +30,7 @@ fn the_reference_is_green_only_in_a_whole_run_and_its_results_can_be_drawn() {
         told.contains("incomplete") && !told.contains("green"),
         "{told}"
     );
-    let whole = suite(&["run", "--port", &reference()]);
+    let whole = suite(&["run", "--profile=codec", "--port", &reference()]);
     assert!(String::from_utf8_lossy(&whole.stdout).contains("codec@0.1: green"));
     for name in [
         "results.json",
@@ -56,7 +56,14 @@ fn a_list_of_known_failures_that_is_wrong_fails_the_run() {
     let known = directory.path().join("known.txt");
     std::fs::write(&known, "keys:1 # does not fail at all\n").unwrap();
     let known = known.display().to_string();
-    let ran = suite(&["run", "--port", &reference(), "--known", &known]);
+    let ran = suite(&[
+        "run",
+        "--profile=codec",
+        "--port",
+        &reference(),
+        "--known",
+        &known,
+    ]);
     let told = String::from_utf8_lossy(&ran.stdout).into_owned();
     assert_eq!(ran.status.code(), Some(1), "{told}");
     assert!(told.contains("XPASS keys:1"), "{told}");
@@ -84,19 +91,13 @@ fn a_new_port_runs_and_fails_nothing() {
     let port = format!("python3 {path}");
     let ran = suite(&["run", "--port", &port, "--profile", "client"]);
     let told = String::from_utf8_lossy(&ran.stdout).into_owned();
-    assert!(ran.status.success(), "{told}");
+    assert_eq!(ran.status.code(), Some(1), "{told}");
     assert!(told.contains("client@0.3: incomplete"), "{told}");
     assert!(
         told.contains("| address | ") && !told.contains("| address | 0 "),
         "{told}"
     );
     assert!(!String::from_utf8_lossy(&ran.stderr).contains("--profile"));
-
-    let as_released = suite(&["run", "--port", &port]);
-    let told = String::from_utf8_lossy(&as_released.stdout).into_owned();
-    assert!(as_released.status.success(), "{told}");
-    assert!(told.contains("codec@0.1: incomplete"), "{told}");
-    assert!(String::from_utf8_lossy(&as_released.stderr).contains("--profile client"));
 }
 
 #[test]

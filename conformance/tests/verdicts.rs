@@ -7,7 +7,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::common::reference;
+use crate::common::{edited, reference};
 
 const PROFILES: &str = "codec leaf relay full sensor client member";
 const ADD_ONS: &str = "stream open custody traversal ring roles merit radio sleep sleeper hardening encounters-codec \
@@ -103,12 +103,6 @@ fn reply(to: &str, fields: &str) -> String {
     format!("/\"do\":\"{to}/{{s/.*\"id\":([0-9]+)\\}}$/{{\"id\":\\1,{fields}}}/;b}}\n")
 }
 
-/// The reference, whose replies pass through this `sed` script.
-fn edited(script: &str) -> String {
-    let pipe = format!("{} | sed -uE {}", reference(), shell_words::quote(script));
-    shell_words::join(["sh", "-c", &pipe])
-}
-
 /// The reference, whose requests pass through this `sed` script.
 fn misled(script: &str) -> String {
     let pipe = format!("sed -uE {} | {}", shell_words::quote(script), reference());
@@ -198,7 +192,7 @@ fn known_failures_left_out_cases_and_missing_claims_each_make_a_run_incomplete()
             &[&[vectors.as_str(), &transcripts], flags].concat(),
         )
     };
-    let whole = Run::new(&reference(), "codec", &["--require-green"]);
+    let whole = Run::new(&reference(), "codec", &[]);
     assert_eq!(
         (whole.code, &whole.results()["verdict"]),
         (Some(0), &json!("green"))
@@ -232,6 +226,22 @@ fn known_failures_left_out_cases_and_missing_claims_each_make_a_run_incomplete()
         .output()
         .unwrap();
     assert!(String::from_utf8_lossy(&changes.stdout).contains("verdict: green -> incomplete"));
+}
+
+#[test]
+fn an_incomplete_run_succeeds_only_if_it_was_narrowed() {
+    let port = edited(r#"s/"codec","leaf","relay","full",//"#);
+    for (flag, code) in [
+        ("--seed=0", 1),
+        ("--fail-fast", 1),
+        ("--no-soak", 0),
+        ("--only=keys:1", 0),
+        ("--known=/dev/null", 0),
+    ] {
+        let run = Run::new(&port, "codec", &[flag]);
+        run.assert_incomplete("does not claim `codec`");
+        assert_eq!(run.code, Some(code), "{flag}");
+    }
 }
 
 #[test]
@@ -371,7 +381,7 @@ fn a_leaf_is_not_green_for_add_ons_whose_cases_need_a_full_node() {
 fn a_sensor_that_can_only_be_hardened_is_green() {
     // Any other `reset` becomes a request that no port knows.
     let port = misled(r#"/"hardened":true/!s/"do":"reset"/"do":"unknown"/"#);
-    let run = Run::new(&port, "sensor", &["--require-green"]);
+    let run = Run::new(&port, "sensor", &[]);
     assert_eq!(run.code, Some(0), "{}", run.said);
     let frozen = Run::new(&port, "leaf+hardening", &["--only=one-handshake-of-a-leaf"]);
     assert_eq!(frozen.results()["verdict"], "red", "{}", frozen.said);
@@ -391,7 +401,7 @@ fn missing_vectors_or_transcripts_make_a_run_incomplete() {
     assert!(reasons.contains(".node.json and "), "{reasons}");
 
     // The profile `codec` has no transcript.
-    let whole = Run::new(&reference(), "codec", &[&transcripts, "--require-green"]);
+    let whole = Run::new(&reference(), "codec", &[&transcripts]);
     assert_eq!(whole.code, Some(0), "{}", whole.said);
 }
 

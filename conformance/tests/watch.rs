@@ -18,7 +18,13 @@ fn a_save_runs_the_cases_again_and_tells_what_changed() {
     };
     std::fs::write(&port, script("\\\"unsupported\\\":\\\"no\\\"")).unwrap();
     let mut watch = Command::new(env!("CARGO_BIN_EXE_tom-conformance"))
-        .args(["watch", "--runs", "2", "--only", "keys:1", "--port"])
+        .args([
+            "watch",
+            "--profile=codec",
+            "--runs=2",
+            "--only=keys:1",
+            "--port",
+        ])
         .arg(format!("sh {}", port.display()))
         .arg("--folder")
         .arg(directory.path())

@@ -2,7 +2,7 @@
 
 use std::io::{BufRead, BufReader, Read};
 use std::net::{Ipv4Addr, UdpSocket};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
@@ -13,6 +13,7 @@ use crate::craft::{Peer, inspect};
 use crate::device::{self, Inviter, Options, Target, Verdict};
 use crate::judge::{Diff, Status};
 use crate::output::remark;
+use crate::process::Group;
 use crate::profile::ProfileV2;
 use crate::run::{Outcome, Support, Tally};
 
@@ -38,18 +39,6 @@ impl NodeOptions {
     pub(super) fn chosen(&self) -> Option<RealNode> {
         let command = self.node.clone().map(RealNode::Command);
         command.or_else(|| self.device.clone().map(RealNode::Running))
-    }
-}
-
-/// A node that the runner has started. It ends with this value.
-struct Started {
-    child: Child,
-}
-
-impl Drop for Started {
-    fn drop(&mut self) {
-        let _gone = self.child.kill();
-        let _status = self.child.wait();
     }
 }
 
@@ -103,7 +92,7 @@ fn add(tally: &mut Tally<'_>, name: &str, rules: &str, verdict: Verdict) {
     tally.add(outcome, Support::Required, &[]);
 }
 
-fn find(node: &RealNode, patience: Duration) -> Result<(Target, Option<Started>)> {
+fn find(node: &RealNode, patience: Duration) -> Result<(Target, Option<Group>)> {
     let options = Options {
         identity: device::stranger()?,
         is_only_peer: false,
@@ -136,7 +125,7 @@ fn start(
     command: &str,
     inviter: &Inviter,
     patience: Duration,
-) -> Result<(Started, tom_engine::Peer)> {
+) -> Result<(Group, tom_engine::Peer)> {
     let [maker, relay] = [
         address_of(&inviter.identity)?,
         address_of(&device::stranger()?)?,
@@ -152,14 +141,13 @@ fn start(
     let words = shell_words::split(&command.replace("{invite}", &invite))?;
     let (program, arguments) = words.split_first().context("the command is empty")?;
     // Its input stays open, since a chat may end with it.
-    let child = Command::new(program)
-        .args(arguments)
+    let mut node = Command::new(program);
+    node.args(arguments)
         .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .spawn()
-        .with_context(|| format!("{program} does not start"))?;
-    let mut started = Started { child };
-    let output = started.child.stdout.take().context("no output")?;
+        .stdout(Stdio::piped());
+    let mut started =
+        Group::spawn(&mut node).with_context(|| format!("{program} does not start"))?;
+    let output = started.leader.stdout.take().context("no output")?;
     let own = first_address(output, [maker, relay]).recv_timeout(patience);
     let own = own.ok().context("it has printed no address")?;
     let peer = tom_engine::Peer::parse(&format!("{own}@{place}"));

@@ -1,7 +1,7 @@
 //! The command line.
 //!
-//! Exit codes: 0 success; 1 something failed, or `--require-green` is not met; 2 bad input; 3 the port does not answer `hello`, or
-//! the device no handshake.
+//! Exit codes: 0 success; 1 something failed, or a whole run is not green; 2 bad input; 3 the port does not answer `hello`
+//! with a claim that the suite can test, or the device answers no handshake.
 
 mod device;
 mod diff;
@@ -47,7 +47,7 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum What {
-    /// Run all cases of a profile against a port
+    /// Run all cases of the profiles that a port claims
     Run(run::Args),
     /// Run the cases again whenever a file of the port is saved
     Watch(watch::Args),

@@ -1,33 +1,30 @@
 //! The option `--profile` of `run` and `watch`.
 
-use crate::output::remark;
-use crate::profile::{Asked, Profile, Selection};
+use std::time::Duration;
+
+use crate::process::{Fault, Process};
+use crate::profile::Asked;
+use crate::run::Hello;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct ProfileOption {
-    /// The profile to ask for: `sensor`, `client` or `member`, in the version that the port claims, or as in
-    /// `client@0.2`. For older ports, one of version 0.1, as in `relay+stream`; without this option, its `codec`
+    /// Run only this profile, instead of each that the port claims: `sensor`, `client` or `member`, in the version
+    /// that the port claims or as in `client@0.2`, or one of version 0.1, as in `relay+stream`
     #[arg(long)]
     profile: Option<Asked>,
 }
 
 impl ProfileOption {
-    /// Command lines of earlier releases rely on this default.
-    pub(super) fn asked(&self) -> Asked {
-        self.profile.clone().unwrap_or_else(|| {
-            Asked::V1(Selection {
-                wanted: Profile::Codec.into(),
-                extensions: [].into(),
-            })
-        })
+    pub(super) const fn is_given(&self) -> bool {
+        self.profile.is_some()
     }
 
-    pub(super) fn advise_if_absent(&self) {
-        if self.profile.is_none() {
-            remark!(
-                "Without --profile, the suite tests only `codec` of the frozen version 0.1. \
-                 For a new port, add `--profile client`, or `sensor` or `member`."
-            );
+    /// The profiles to run. There is at least one.
+    pub(super) fn asked_of(&self, port: &str, patience: Duration) -> Result<Vec<Asked>, Fault> {
+        if let Some(profile) = &self.profile {
+            return Ok(vec![profile.clone()]);
         }
+        let hello = Hello::of(&mut Process::start(port, patience)?)?;
+        Asked::claimed(&hello.profiles).map_err(Fault::Claim)
     }
 }

@@ -1,4 +1,4 @@
-//! `tom-conformance run`: runs all cases of a profile against a port.
+//! `tom-conformance run`: runs all cases of each profile that a port claims, or of the one that is named.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -12,6 +12,8 @@ use super::outcome::{Scope, failures, load, play};
 use super::profile::ProfileOption;
 use crate::files;
 use crate::output::{remark, say, to_stdout};
+use crate::process::Fault;
+use crate::profile::Asked;
 use crate::report::{self, Grade, Verdict};
 use crate::run::{Plan, Results};
 
@@ -49,7 +51,8 @@ pub(super) struct Args {
     /// Milliseconds an answer may take
     #[arg(long, default_value_t = 5_000)]
     patience: u64,
-    /// Write results.json, results.md, results.xml (JUnit), results.html and badge.json there
+    /// Write results.json, results.md, results.xml (JUnit), results.html and badge.json there. Several profiles
+    /// get a folder each
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     /// Show at most this many failures
@@ -61,7 +64,7 @@ pub(super) struct Args {
     /// Leave out the floods, networks and soak tests, which take most of the time
     #[arg(long)]
     no_soak: bool,
-    /// Exit with 1 also if the run is incomplete
+    /// Exit with 0 only if the run is green, even if another option narrows it
     #[arg(long)]
     require_green: bool,
 }
@@ -77,47 +80,86 @@ fn known(path: Option<&Path>) -> Result<BTreeSet<String>> {
 pub(super) fn run(args: &Args) -> Result<u8> {
     if let Some(out) = &args.out {
         remove_reports(out)?;
+        if !args.profile.is_given() {
+            Asked::profile_names().try_for_each(|name| remove_reports(&out.join(name)))?;
+        }
     }
-    let asked = args.profile.asked();
-    let loaded = load(&args.sources, &asked)?;
-    let plan = Plan {
-        port: &args.port,
-        profile: asked.wanted(),
-        patience: Duration::from_millis(args.patience),
-        known: known(args.known.as_deref())?,
-        first: args.fail_fast,
-        only: args.only.as_deref(),
-    };
+    match run_profiles(args) {
+        Ok(succeeds) => Ok(u8::from(!succeeds)),
+        Err(error) => {
+            let fault = error.downcast::<Fault>()?;
+            remark!("tom-conformance: {}: {fault}", args.port);
+            Ok(3)
+        }
+    }
+}
+
+/// Returns whether all runs succeed.
+fn run_profiles(args: &Args) -> Result<bool> {
+    let patience = Duration::from_millis(args.patience);
+    let known = known(args.known.as_deref())?;
+    let profiles = args.profile.asked_of(&args.port, patience)?;
+    let mut all_succeed = true;
+    for asked in &profiles {
+        let plan = Plan {
+            port: &args.port,
+            profile: asked.wanted(),
+            patience,
+            known: known.clone(),
+            first: args.fail_fast,
+            only: args.only.as_deref(),
+        };
+        let results = run_profile(args, &plan, asked)?;
+        match &args.out {
+            Some(out) if profiles.len() > 1 => {
+                write_reports(&out.join(asked.profile_name()), &results)?;
+            }
+            Some(out) => write_reports(out, &results)?,
+            None => {}
+        }
+        all_succeed &= succeeds(args, &results);
+        if args.fail_fast && !results.is_green() {
+            break;
+        }
+    }
+    Ok(all_succeed)
+}
+
+/// Runs one profile, and prints its report.
+fn run_profile(args: &Args, plan: &Plan<'_>, asked: &Asked) -> Result<Results> {
+    let loaded = load(&args.sources, asked)?;
     let node = args.node.chosen();
     let scope = Scope {
-        asked: &asked,
+        asked,
         seed: args.seed,
         soaks: !args.no_soak,
         node: node.as_ref(),
     };
-    let mut results = match play(&plan, &scope, &loaded) {
-        Ok(results) => results,
-        Err(fault) => {
-            remark!("tom-conformance: {}: {fault}", args.port);
-            return Ok(3);
-        }
-    };
+    let mut results = play(plan, &scope, &loaded)?;
     // A selection is incomplete anyway, and loading all cases would take longer than running it.
-    let is_selection = results.cases.iter().any(|it| it.case == "left-out:only");
-    if !args.sources.are_default() && !is_selection {
-        results.cases.extend(missing_cases(&plan, &asked, &loaded));
+    if !args.sources.are_default() && !has_case(&results, "left-out:only") {
+        results.cases.extend(missing_cases(plan, asked, &loaded));
     }
     to_stdout(failures(&results, &loaded, args.show));
     say!("{}", report::markdown(&results));
-    args.profile.advise_if_absent();
-    if let Some(out) = &args.out {
-        write_reports(out, &results)?;
+    Ok(results)
+}
+
+fn has_case(results: &Results, name: &str) -> bool {
+    results.cases.iter().any(|it| it.case == name)
+}
+
+/// A whole run has to be green. A narrowed one cannot be, so it only has to be without a failure.
+fn succeeds(args: &Args, results: &Results) -> bool {
+    let is_narrowed = args.only.is_some()
+        || args.known.is_some()
+        || args.no_soak
+        || has_case(results, "left-out:missing");
+    match Verdict::of(results).grade {
+        Grade::Green => true,
+        Grade::Incomplete => is_narrowed && !args.require_green,
+        Grade::Red => false,
     }
-    Ok(match Verdict::of(&results).grade {
-        Grade::Green => 0,
-        Grade::Incomplete => u8::from(args.require_green),
-        Grade::Red => 1,
-    })
 }
 
 /// A run that does not finish must not leave an earlier verdict behind.

@@ -1,5 +1,7 @@
 //! `tom-conformance watch`: runs the cases again whenever a file of the port is saved.
 
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::path::{Component, Path, PathBuf};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
@@ -12,8 +14,10 @@ use super::outcome::{Scope, failures, load, play};
 use super::profile::ProfileOption;
 use crate::judge::Status;
 use crate::output::{has_reader, say, to_stdout};
+use crate::process::Fault;
+use crate::profile::Asked;
 use crate::report::Verdict;
-use crate::run::Plan;
+use crate::run::{PATIENCE, Plan};
 
 /// How long to wait for more of the same save, which may touch several files.
 const SETTLES: Duration = Duration::from_millis(80);
@@ -59,29 +63,46 @@ fn is_source(folder: &Path, path: &Path) -> bool {
     })
 }
 
+/// What is kept of a profile between two runs.
+struct Watched {
+    loaded: Loaded,
+    failed: Option<usize>,
+}
+
+/// Runs each profile, and returns whether nothing failed. A save may have changed what the port claims.
+fn run_profiles(args: &Args, all: &mut BTreeMap<String, Watched>) -> Result<bool> {
+    let mut all_pass = true;
+    for asked in args.profile.asked_of(&args.port, PATIENCE)? {
+        let watched = match all.entry(asked.to_string()) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) => entry.insert(Watched {
+                loaded: load(&super::Sources::default(), &asked)?,
+                failed: None,
+            }),
+        };
+        let failed = run_profile(args, &asked, watched)?;
+        watched.failed = Some(failed);
+        all_pass &= failed == 0;
+    }
+    Ok(all_pass)
+}
+
 /// Runs the cases as `run --no-soak` does, prints a summary and returns the number of failures.
-fn once(args: &Args, loaded: &Loaded, before: Option<usize>) -> Option<usize> {
-    let asked = args.profile.asked();
+fn run_profile(args: &Args, asked: &Asked, watched: &Watched) -> Result<usize, Fault> {
     let plan = Plan {
         only: args.only.as_deref(),
         ..Plan::new(&args.port, asked.wanted())
     };
     let scope = Scope {
-        asked: &asked,
+        asked,
         seed: 0,
         soaks: false,
         node: None,
     };
-    let results = match play(&plan, &scope, loaded) {
-        Ok(results) => results,
-        Err(fault) => {
-            say!("{}: {fault}", args.port);
-            return before;
-        }
-    };
-    to_stdout(failures(&results, loaded, args.show));
+    let results = play(&plan, &scope, &watched.loaded)?;
+    to_stdout(failures(&results, &watched.loaded, args.show));
     let failed = results.count(Status::Fail);
-    let change = match before {
+    let change = match watched.failed {
         Some(before) if before != failed => format!(" ({before} before)"),
         Some(_) | None => String::new(),
     };
@@ -98,7 +119,7 @@ fn once(args: &Args, loaded: &Loaded, before: Option<usize>) -> Option<usize> {
         verdict.grade.word()
     );
     to_stdout(verdict.list());
-    Some(failed)
+    Ok(failed)
 }
 
 /// Whether an event changed a source file. Each run reads the port's files, and Linux reports that too.
@@ -119,8 +140,6 @@ fn saved(folder: &Path, changes: &Receiver<notify::Result<Event>>) -> Result<boo
 }
 
 pub(super) fn run(args: &Args) -> Result<u8> {
-    args.profile.advise_if_absent();
-    let loaded = load(&super::Sources::default(), &args.profile.asked())?;
     let folder = args
         .folder
         .canonicalize()
@@ -130,14 +149,22 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     watcher
         .watch(&folder, RecursiveMode::Recursive)
         .with_context(|| folder.display().to_string())?;
-    let mut failed = None;
+    let mut watched = BTreeMap::new();
+    let mut passes = false;
     for number in 1.. {
-        failed = once(args, &loaded, failed);
+        passes = match run_profiles(args, &mut watched) {
+            Ok(passes) => passes,
+            // The next save may mend the port.
+            Err(error) => {
+                say!("{}: {}", args.port, error.downcast::<Fault>()?);
+                false
+            }
+        };
         if args.runs == Some(number) || !has_reader() || !saved(&folder, &changes)? {
             break;
         }
     }
-    Ok(u8::from(failed != Some(0)))
+    Ok(u8::from(!passes))
 }
 
 #[cfg(test)]

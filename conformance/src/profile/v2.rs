@@ -13,6 +13,8 @@ pub(crate) enum Version {
 }
 
 impl Version {
+    pub(crate) const NEWEST: Self = Self::V0_3;
+
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::V0_2 => "0.2",
@@ -59,6 +61,52 @@ pub(crate) enum Asked {
 }
 
 impl Asked {
+    /// The runs that test these claims of a port. The error continues "the port claims".
+    pub(crate) fn claimed(names: &[String]) -> Result<Vec<Self>, String> {
+        let remedy = "put \"sensor\", \"client\" or \"member\" into `profiles` of its reply to `hello`, \
+            or name one with --profile";
+        let is_claimed = |name: &str| names.iter().any(|it| it == name);
+        let newer = ProfileV2::ALL
+            .into_iter()
+            .filter(|it| is_claimed(it.name()));
+        let mut runs = Vec::from_iter(newer.map(|profile| Self::V2(profile, None)));
+
+        // In version 0.1 each profile includes those before it, so one run tests them and all add-ons.
+        let highest = Profile::ALL.into_iter().rfind(|it| is_claimed(it.name()));
+        let mut addons = Vec::from_iter(names.iter().map(String::as_str));
+        addons.retain(|name| Self::profile_names().all(|profile| profile != *name));
+        if highest.is_some() || !addons.is_empty() {
+            let base = highest.unwrap_or(Profile::Codec).name();
+            let is_unknown = |name: &&&str| format!("{base}+{name}").parse::<Selection>().is_err();
+            if let Some(name) = addons.iter().find(is_unknown) {
+                return Err(format!(
+                    "{name:?}, which this suite does not know: {remedy}"
+                ));
+            }
+            addons.insert(0, base);
+            runs.push(Self::V1(addons.join("+").parse()?));
+        }
+
+        if runs.is_empty() {
+            return Err(format!("no profile: {remedy}"));
+        }
+        Ok(runs)
+    }
+
+    /// The profiles of all versions.
+    pub(crate) fn profile_names() -> impl Iterator<Item = &'static str> {
+        let older = Profile::ALL.map(Profile::name);
+        ProfileV2::ALL.map(ProfileV2::name).into_iter().chain(older)
+    }
+
+    /// The profile, without add-ons and version.
+    pub(crate) const fn profile_name(&self) -> &'static str {
+        match self {
+            Self::V1(selection) => selection.wanted.profile.name(),
+            Self::V2(profile, _) => profile.name(),
+        }
+    }
+
     pub(crate) const fn v2(&self) -> Option<ProfileV2> {
         match self {
             Self::V1(_) => None,

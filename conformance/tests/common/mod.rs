@@ -5,6 +5,13 @@ pub(crate) fn reference() -> String {
     env!("CARGO_BIN_EXE_tom-reference").to_owned()
 }
 
+/// The reference, whose replies pass through this `sed` script.
+#[cfg(unix)]
+pub(crate) fn edited(script: &str) -> String {
+    let pipe = format!("{} | sed -uE {}", reference(), shell_words::quote(script));
+    shell_words::join(["sh", "-c", &pipe])
+}
+
 /// Says why a test cannot run here. In the gate, which sets `TOM_GATE=1`, that fails it.
 #[track_caller]
 pub(crate) fn skip(why: &str) {
