@@ -119,8 +119,6 @@ mod ports;
 mod rendezvous;
 mod rooms;
 mod safety_number;
-#[doc(hidden)]
-pub mod saved;
 mod services;
 #[doc(hidden)]
 pub mod sorted;

@@ -366,6 +366,25 @@ test("the lock of an earlier release holds while its process runs", async (t) =>
   await (await openStore(data)).close();
 });
 
+test("a config.toml that names a proxy, or may hide one, starts no node", async (t) => {
+  const data = folder();
+  const proxy = "'socks5h://ann:secret@127.0.0.1:9050'";
+  for (const [text, message] of [
+    [`\ufeff# Tor\r\n--Proxy = ${proxy}\r\n`, /sets `proxy`/],
+    [`proxy = 'none'\n--proxy = ${proxy}`, /sets `proxy`/],
+    [`# Tor\nproxy: ${proxy}`, /^cannot read config.toml, line 2: (?!.*secret)/s],
+    [`# Tor\rproxy = ${proxy}\r`, /line 1/],
+    [`[node]\nproxy = ${proxy}`, /`node` is no text/],
+    [Buffer.from(`\ufeffproxy = ${proxy}`, "utf16le"), /utf-8/],
+    [Buffer.from(`# Tor\nproxy = ${proxy}`, "utf16le"), /line 1/],
+  ] as const) {
+    await writeFile(join(data, "config.toml"), text);
+    await assert.rejects(connect([], { listen, data }), { code: "cannot_start", message });
+  }
+  await writeFile(join(data, "config.toml"), "\ufeffproxy = 'None'\r\nstrict = False # off\r\n");
+  await node(t, [], { data });
+});
+
 test("an invite outlives a restart, and a port that is in use has a code", async (t) => {
   const data = folder();
   const before = await node(t, [], { data, listen: undefined });

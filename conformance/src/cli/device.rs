@@ -29,9 +29,9 @@ pub(super) struct Args {
     /// Only cases with this in their name, or that cite this rule; commas separate several
     #[arg(long, value_delimiter = ',')]
     only: Vec<String>,
-    /// Milliseconds an answer may take
-    #[arg(long, default_value_t = 5_000)]
-    patience: u32,
+    /// How long an answer may take; a bare number counts milliseconds
+    #[arg(long, value_name = "DURATION", default_value = "5s", value_parser = tom_host::duration::or_millis)]
+    patience: Duration,
 }
 
 #[derive(Default)]
@@ -89,7 +89,7 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     let options = Options {
         identity: identity(args.identity.as_deref())?,
         is_only_peer: args.identity.is_some() || args.listen.is_some(),
-        patience: Duration::from_millis(args.patience.into()),
+        patience: args.patience,
         tcp_port: args.tcp,
     };
     let found = match args.listen {

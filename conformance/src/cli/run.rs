@@ -48,9 +48,9 @@ pub(super) struct Args {
     /// A file of known failures, one case per line; the run fails if one of them passes
     #[arg(long, value_name = "FILE")]
     known: Option<PathBuf>,
-    /// Milliseconds an answer may take
-    #[arg(long, default_value_t = 5_000)]
-    patience: u64,
+    /// How long an answer may take; a bare number counts milliseconds
+    #[arg(long, value_name = "DURATION", default_value = "5s", value_parser = tom_host::duration::or_millis)]
+    patience: Duration,
     /// Write results.json, results.md, results.xml (JUnit), results.html and badge.json there. Several profiles
     /// get a folder each
     #[arg(long, value_name = "DIR")]
@@ -96,7 +96,7 @@ pub(super) fn run(args: &Args) -> Result<u8> {
 
 /// Returns whether all runs succeed.
 fn run_profiles(args: &Args) -> Result<bool> {
-    let patience = Duration::from_millis(args.patience);
+    let patience = args.patience;
     let known = known(args.known.as_deref())?;
     let profiles = args.profile.asked_of(&args.port, patience)?;
     let mut all_succeed = true;

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use etcetera::BaseStrategy;
 use tom_core::identity::{Keys, PublicKey, SharedSecret, Signature, SoftKeys, WeakKey, XPublic};
 use zeroize::{Zeroize, Zeroizing};
 
@@ -140,11 +141,7 @@ impl Identity {
         let mut text = Zeroizing::new(String::with_capacity(128));
         text.push_str(MAGIC);
         text.push(' ');
-        for byte in *seed {
-            for digit in [byte >> 4, byte & 15] {
-                text.push(char::from_digit(digit.into(), 16).unwrap_or_default());
-            }
-        }
+        text.push_str(&Zeroizing::new(base16ct::lower::encode_string(&*seed)));
         text.push('\n');
         Ok(text)
     }
@@ -188,13 +185,8 @@ fn unreadable(path: &Path, error: &io::Error) -> Error {
 
 fn seed_of(hex: &str) -> Option<[u8; 32]> {
     let mut seed = [0; 32];
-    if hex.len() != 64 || !hex.is_ascii() {
-        return None;
-    }
-    for (at, byte) in seed.iter_mut().enumerate() {
-        *byte = u8::from_str_radix(hex.get(2 * at..2 * at + 2)?, 16).ok()?;
-    }
-    Some(seed)
+    let is_whole = base16ct::mixed::decode(hex, &mut seed).ok()?.len() == seed.len();
+    is_whole.then_some(seed)
 }
 
 fn private(path: &Path, about: &fs::Metadata) -> Result<(), Error> {
@@ -214,25 +206,15 @@ fn private(path: &Path, about: &fs::Metadata) -> Result<(), Error> {
 /// Where a node of this user keeps its files: `tom` in the platform's data directory.
 ///
 /// # Errors
-/// The environment does not say where that is.
+/// The user has no home directory.
 pub fn data_dir() -> Result<PathBuf, Error> {
-    let from = |name: &str| {
-        std::env::var_os(name)
-            .filter(|v| !v.is_empty())
-            .map(PathBuf::from)
-    };
-    let base = if cfg!(windows) {
-        // A domain copies the roaming folder to other computers. Releases up to 0.3 used it.
-        let roaming = from("APPDATA").filter(|dir| dir.join("tom").exists());
-        roaming.or_else(|| from("LOCALAPPDATA"))
-    } else if cfg!(target_os = "macos") {
-        std::env::home_dir().map(|home| home.join("Library/Application Support"))
-    } else {
-        // The XDG Base Directory Specification has relative paths ignored.
-        let xdg = from("XDG_DATA_HOME").filter(|dir| dir.is_absolute());
-        xdg.or_else(|| std::env::home_dir().map(|home| home.join(".local/share")))
-    };
-    Ok(base.ok_or(Error::NoDataDir)?.join("tom"))
+    let base = etcetera::base_strategy::choose_native_strategy().or(Err(Error::NoDataDir))?;
+    let dir = base.data_dir().join("tom");
+    // On Windows that is the roaming folder, which a domain copies to other computers. A new node gets the local one.
+    if cfg!(windows) && !dir.exists() {
+        return Ok(base.cache_dir().join("tom"));
+    }
+    Ok(dir)
 }
 
 impl Keys for Identity {

@@ -8,17 +8,22 @@
 //! | `files` | files that only their owner can read |
 //! | `syncs` | making files durable |
 //! | `transfer`, `attributes` | the jobs of the engine's transfers |
+//! | `text`, `duration` | what people write into files and options |
 //! | `error` | what can go wrong, and what to do about it |
 
 mod address;
 mod attributes;
 pub mod clock;
+#[doc(hidden)]
+pub mod duration;
 mod error;
 mod files;
 mod identity;
 mod syncs;
 #[cfg(test)]
 mod tests;
+#[doc(hidden)]
+pub mod text;
 mod transfer;
 
 pub use address::{

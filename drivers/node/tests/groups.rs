@@ -212,7 +212,7 @@ fn a_publication_reaches_those_with_the_secret_and_is_never_called_delivered() {
     let file = format!("{}/secret", ann.dir.text());
     std::fs::write(&file, "\n").unwrap();
     ann.fails(&["pub", "news", "hi", "--secret-file", &file], 2, "empty");
-    std::fs::write(&file, "sesame\n").unwrap();
+    std::fs::write(&file, "\u{feff}sesame\r\n").unwrap();
     let reader = ben.start(&["sub", "news", "--secret-file", &file]);
     assert_eq!(ann.dir.run(&["pub", "news", "public", "--wait", "1"]).0, 3);
     let mut command = tom();

@@ -13,7 +13,7 @@ use crate::scenario::model::{Latency, Pattern, SuiteKind};
 use crate::scenario::vary::{self, Setting};
 use crate::scenario::{
     CarrierEntry, EngineOptions, Event, Files, Fleet, HuntOptions, HybridOptions, NodeEntry,
-    PathEntry, Plan, Scenario, ScenarioError, Schedule, SessionsEntry, decode,
+    PathEntry, Plan, Scenario, ScenarioError, Schedule, SessionsEntry,
 };
 use crate::world::{Restores, Setup};
 
@@ -297,7 +297,7 @@ pub(crate) fn read_text(path: &Path) -> anyhow::Result<String> {
     let bytes = std::fs::read(path).with_context(|| format!("{name}: cannot be read"))?;
     let not_text =
         |line| Bad::new("this is not text in UTF-8 or UTF-16", "convert it").at(&name, line);
-    Ok(decode(&bytes).map_err(not_text)?)
+    Ok(tom_host::text::decode(&bytes).map_err(|error| not_text(error.line))?)
 }
 
 /// The content of the latency file a scenario names.

@@ -15,6 +15,7 @@ use clap::{Parser, Subcommand};
 use futures_lite::FutureExt;
 use tom_core::api::MessageState;
 use tom_core::identity::PublicKey;
+use tom_host::duration;
 use tom_smol::{Client, Driver, Identity, Message, Options};
 
 /// Bytes from A to B without a server, over Noise and UDP.
@@ -48,9 +49,9 @@ enum Command {
         to: PublicKey,
         /// What to say
         text: String,
-        /// How long to wait, in seconds
-        #[arg(long, value_name = "S", default_value_t = 30)]
-        patience: u64,
+        /// How long to wait
+        #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = duration::or_seconds)]
+        patience: Duration,
     },
     /// Write with somebody: each line of the input is a message, which waits for the proof of the one before
     Chat {
@@ -137,10 +138,10 @@ async fn send(
     client: &Client,
     to: PublicKey,
     text: String,
-    patience: u64,
+    patience: Duration,
 ) -> anyhow::Result<ExitCode> {
     let patience = async {
-        Timer::after(Duration::from_secs(patience)).await;
+        Timer::after(patience).await;
         Ok(MessageState::Pending)
     };
     let state = client.send_message(to, text).or(patience).await;

@@ -36,8 +36,10 @@ impl Proxy {
 
     /// It fails on a value that it cannot read, so that no node goes around a proxy.
     pub(crate) fn among(saved: &Saved, dir: &Path) -> Result<Option<Self>, Error> {
-        let Some(text) = saved.get("proxy").filter(|_| !saved.is_none("proxy")) else {
-            return Ok(None);
+        let text = match saved.get("proxy").filter(|_| !saved.is_none("proxy")) {
+            None => return Ok(None),
+            Some([text]) => text,
+            Some(_) => return Err(unusable(dir, "`proxy` takes one address")),
         };
         if saved.is_lost {
             let why = "it is missing, and named a proxy; `tom config` puts that back";
@@ -108,19 +110,23 @@ mod tests {
     #[test]
     fn the_proxy_is_found_however_the_settings_are_written() {
         let in_settings =
-            |bytes: &[u8]| Proxy::among(&Saved::parse(bytes), Path::new("")).map_err(drop);
+            |bytes: &[u8]| Proxy::among(&Saved::parse(bytes).unwrap(), Path::new("")).map_err(drop);
         let tor = Ok(parse(TOR).ok());
         for text in [
             format!("name = \"Ann\"\r\nproxy = \"{TOR}\" # Tor\r\n"),
-            format!("\u{feff}--Proxy='{TOR}'"),
+            format!("--Proxy='{TOR}'"),
             format!("\"proxy\" = \"{TOR}\""),
         ] {
-            let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            let marked = format!("\u{feff}{text}");
+            let utf16: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
             assert_eq!(in_settings(text.as_bytes()), tor, "{text}");
             assert_eq!(in_settings(&utf16), tor, "{text}");
         }
         assert_eq!(in_settings(b"#proxy = \"x\"\nname = \"proxy\""), Ok(None));
         assert_eq!(in_settings(b"proxy = \"none\""), Ok(None));
-        assert!(in_settings(b"proxy = [\n").is_err());
+        for odd in ["[]", "''", "9050", "true", &format!("['none', '{TOR}']")] {
+            let text = format!("proxy = {odd}");
+            assert!(in_settings(text.as_bytes()).is_err(), "{text}");
+        }
     }
 }

@@ -144,64 +144,39 @@ impl fmt::Display for Hex {
 
 /// In pieces, since the formatter's own way takes a call for each byte.
 fn write_hex(bytes: &[u8], f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    let digit = |value: u8| value + if value < 10 { b'0' } else { b'a' - 10 };
-    bytes.chunks(128).try_for_each(|bytes| {
-        let mut pairs = [[0; 2]; 128];
-        for (pair, byte) in pairs.iter_mut().zip(bytes) {
-            *pair = [digit(byte >> 4), digit(byte & 15)];
-        }
-        f.write_str(str::from_utf8(pairs[..bytes.len()].as_flattened()).unwrap_or_default())
-    })
+    let mut digits = [0; 256];
+    for piece in bytes.chunks(digits.len() / 2) {
+        f.write_str(base16ct::lower::encode_str(piece, &mut digits)?)?;
+    }
+    Ok(())
 }
 
-/// Reads whole pairs of digits with nothing between them, which is what programs write.
-fn plain_hex(text: &str) -> Option<Vec<u8>> {
-    let (pairs, []) = text.as_bytes().as_chunks() else {
-        return None;
-    };
-    let value = |digit: u8| (digit & 15) + 9 * (digit >> 6);
-    let is_plain = text
-        .bytes()
-        .fold(true, |all, digit| all & digit.is_ascii_hexdigit());
-    is_plain.then(|| {
-        pairs
-            .iter()
-            .map(|[high, low]| value(*high) << 4 | value(*low))
-            .collect()
-    })
+/// What is wrong with digits that cannot be read.
+fn fault_in_hex(digits: &str) -> String {
+    // Before the first such character, each is one byte.
+    match digits.char_indices().find(|(_, c)| !c.is_ascii_hexdigit()) {
+        Some((at, c)) => format!(
+            "`{c}` (digit {}) is not hexadecimal; use 0-9 and a-f",
+            at + 1
+        ),
+        None => format!(
+            "{} hexadecimal digits are not whole bytes; one is missing",
+            digits.len()
+        ),
+    }
 }
 
 impl FromStr for Hex {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        if let Some(bytes) = plain_hex(text) {
+        // Programs write no white space, and their long payloads need no copy.
+        if let Ok(bytes) = base16ct::mixed::decode_vec(text) {
             return Ok(Self(bytes));
         }
-        let digit = |(at, c): (usize, char)| {
-            let value = c.to_digit(16).and_then(|value| u8::try_from(value).ok());
-            value.ok_or_else(|| {
-                format!(
-                    "`{c}` (digit {}) is not hexadecimal; use 0-9 and a-f",
-                    at + 1
-                )
-            })
-        };
-        let digits = text
-            .chars()
-            .filter(|c| !c.is_whitespace())
-            .enumerate()
-            .map(digit);
-        let digits = digits.collect::<Result<Vec<u8>, _>>()?;
-        let (pairs, []) = digits.as_chunks() else {
-            return Err(format!(
-                "{} hexadecimal digits are not whole bytes; one is missing",
-                digits.len()
-            ));
-        };
-        Ok(Self(
-            pairs.iter().map(|[high, low]| high << 4 | low).collect(),
-        ))
+        let digits: String = text.chars().filter(|c| !c.is_whitespace()).collect();
+        let bytes = base16ct::mixed::decode_vec(digits.as_str());
+        bytes.map(Self).map_err(|_| fault_in_hex(&digits))
     }
 }
 

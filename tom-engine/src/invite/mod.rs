@@ -166,20 +166,12 @@ fn unescape(text: &str) -> Option<String> {
     percent_decoded(text)
 }
 
+/// `None` if an escape is cut off or is none, which the library would leave as it is.
 fn percent_decoded(text: &str) -> Option<String> {
-    let mut bytes = text.bytes();
-    let mut plain = Vec::with_capacity(text.len());
-    while let Some(byte) = bytes.next() {
-        plain.push(if byte == b'%' {
-            let mut digit = || char::from(bytes.next()?).to_digit(16);
-            let high = digit()?;
-            let low = digit()?;
-            u8::try_from(high << 4 | low).ok()?
-        } else {
-            byte
-        });
-    }
-    String::from_utf8(plain).ok()
+    let plain: Vec<u8> = percent_encoding::percent_decode_str(text).collect();
+    let escapes = text.bytes().filter(|byte| *byte == b'%').count();
+    let is_whole = plain.len() + 2 * escapes == text.len();
+    String::from_utf8(plain).ok().filter(|_| is_whole)
 }
 
 #[cfg(test)]
@@ -288,6 +280,7 @@ mod tests {
             (format!("tom://{address}@a:1?name="), "leave out"),
             (format!("tom://{address}@a:1?name=a&b=c"), "HOST:PORT alone"),
             (format!("tom://{address}@a:1?name=%4"), "leave out"),
+            (format!("tom://{address}@a:1?name=a%zzb"), "leave out"),
             (format!("tom://{address}@a:1?name=%0A"), "leave out"),
             (format!("tom://{address}@a:1?name=%FF"), "leave out"),
         ];

@@ -16,7 +16,7 @@ export type Input =
         hybrid_only?: boolean;
         name: string | undefined;
         copied?: boolean;
-        saved?: string;
+        contacts_only?: boolean;
       };
     }
   | { tick: number }

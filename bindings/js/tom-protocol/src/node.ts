@@ -4,9 +4,9 @@ import { blameField, checkKinds } from "./arguments.js";
 import { type Bytes, concat, toBytes, toHex, toText } from "./bytes.js";
 import { type Disk, runJob } from "./disk.js";
 import { Engine, type Feed, type Heading, type Output } from "./engine.js";
-import { ClosedError, CodedError, messageOf, RequestError } from "./errors.js";
+import { ClosedError, messageOf, RequestError } from "./errors.js";
 import type { Network } from "./platform.js";
-import { COPIED, SETTINGS, type Store, Writer } from "./store.js";
+import { CONTACTS_ONLY, COPIED, HYBRID_ONLY, type Store, Writer } from "./store.js";
 
 export type Answer<R extends api.Request> = api.Answers[R["do"]];
 
@@ -91,12 +91,12 @@ export class Node {
       const random = () => crypto.getRandomValues(new Uint8Array(32));
       const { name, store, direct = true, hybridOnly = false, secret = random() } = options;
       const stored = (await store?.load()) ?? [];
-      const copied = stored.some(({ key }) => key === COPIED);
-      const settings = stored.find(({ key }) => key === SETTINGS);
-      const saved = settings && toText(settings.bytes);
+      const has = (wanted: string) => stored.some(({ key }) => key === wanted);
+      const copied = has(COPIED);
+      const privacy = { hybrid_only: hybridOnly || has(HYBRID_ONLY), contacts_only: has(CONTACTS_ONLY) };
       const records = node.#writer?.adopt(stored) ?? [];
       node.#engine.feed(
-        { start: { is_tab: platform.isTab, durable: !!store, direct, hybrid_only: hybridOnly, name, copied, saved } },
+        { start: { is_tab: platform.isTab, durable: !!store, direct, name, copied, ...privacy } },
         concat([secret, random()]),
       );
       node.#engine.feed({ clock: Date.now() });
@@ -111,8 +111,6 @@ export class Node {
       return node;
     } catch (error) {
       await node.close();
-      // The engine gives only a text for a start that it refuses.
-      if (messageOf(error).startsWith("config.toml")) throw new CodedError(messageOf(error), { code: "cannot_start" });
       throw error;
     }
   }

@@ -28,8 +28,9 @@ const IS_THE_ENGINES = /^[0-9a-f]{34}$/;
 const BARRIER = "9e".repeat(17);
 /** The key of the empty record by which a store says that it is a copy, until a node has started from it. */
 export const COPIED = "tom-protocol/copied";
-/** The key under which a store hands out its folder's `config.toml`. */
-export const SETTINGS = "tom-protocol/settings";
+/** The keys of the empty records by which a store says that its folder's `config.toml` sets these options. */
+export const CONTACTS_ONLY = "tom-protocol/contacts-only";
+export const HYBRID_ONLY = "tom-protocol/hybrid-only";
 const RETRY_MS = 1_000;
 
 /** Writes in batches: what comes during one write goes into the next. */

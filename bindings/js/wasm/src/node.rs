@@ -9,7 +9,6 @@ use tom_core::entropy::Seed;
 use tom_core::identity::SoftKeys;
 use tom_core::time::Instant;
 use tom_engine::Setup;
-use tom_engine::saved::Saved;
 use tom_engine::web::{Polled, Tab};
 
 /// A tab comes and goes as a phone does.
@@ -27,9 +26,8 @@ pub struct Options {
     name: Option<String>,
     #[serde(default)]
     copied: bool,
-    /// The text of the folder's `config.toml`.
     #[serde(default)]
-    saved: String,
+    contacts_only: bool,
 }
 
 #[expect(clippy::large_enum_variant, reason = "there is only one")]
@@ -56,12 +54,6 @@ impl Node {
             Name::new(&text).ok_or("a name has no control characters and 1 to 32 bytes: 16 Cyrillic letters, or 10 Chinese")
         });
         let name = name.transpose()?;
-        let saved = Saved::parse(options.saved.as_bytes());
-        if let Some(option) = saved.restriction_of_driver() {
-            return Err(format!(
-                "config.toml sets `{option}`, which needs a native node; run `tom node` in another folder, and `attach` to it"
-            ));
-        }
         let mut setup = Setup::durable().with_store(options.durable);
         // WebAssembly commits all memory that it allocates, and a phone ends a tab that takes much.
         setup.allocates_on_demand = true;
@@ -71,7 +63,7 @@ impl Node {
         setup.config.join.invites_tabs = true;
         let settings = &mut setup.settings;
         settings.copied = options.copied;
-        if options.hybrid_only || saved.is_on("hybrid-only") {
+        if options.hybrid_only {
             settings.hybrid = Some(Policy::Require);
         }
         if options.is_tab {
@@ -92,7 +84,7 @@ impl Node {
         let kind = kind.map_err(|_| "the settings do not fit")?;
         let requests = BTreeMap::new();
         let mut node = Self { kind, requests };
-        if saved.is_on("contacts-only") {
+        if options.contacts_only {
             node.engine().admit_only_contacts(Some(Vec::new()));
         }
         Ok(node)

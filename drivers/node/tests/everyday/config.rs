@@ -64,3 +64,26 @@ fn every_command_that_starts_a_node_reads_the_file() {
         assert!(code == 2 && err.contains("strict"), "{command:?}: {err}");
     }
 }
+
+#[test]
+fn files_in_utf16_are_read_like_any_other() {
+    let dir = with_file(&utf16("name = \"Zoë\"\r\nno-lan = true\r\n"));
+    let names = format!("Åsa {}\r\n", crate::common::SOMEBODY);
+    std::fs::write(dir.path().join("names"), utf16(&names)).unwrap();
+    let _node = Node::start(&dir, &LOCAL);
+    assert_eq!(status(&dir)["name"], "Zoë");
+    assert!(ok(&dir, &["names"]).contains("Åsa"));
+}
+
+#[test]
+fn settings_that_may_hide_a_proxy_start_no_node() {
+    let dir = with_file(b"# Tor\nproxy = socks5h://127.0.0.1:9050");
+    let refusal = || tom::Proxy::saved_in(dir.path()).unwrap_err().to_string();
+    assert!(refusal().contains("line 2"), "{}", refusal());
+
+    std::fs::remove_file(dir.path().join("config.toml")).unwrap();
+    std::fs::write(dir.path().join("options.json"), r#"[{"option":"pro"#).unwrap();
+    assert!(refusal().contains("options.json"), "{}", refusal());
+    let (code, _, err) = dir.run(&["node", LOCAL[0], LOCAL[1]]);
+    assert!(code != 0 && err.contains("options.json"), "{err}");
+}

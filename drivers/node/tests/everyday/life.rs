@@ -10,9 +10,9 @@ fn a_message_gets_the_life_that_its_sender_gives_it_with_or_without_a_running_no
         dir.run(&["send", "--no-wait", "--life", life, SOMEBODY, "on"])
             .0
     };
-    assert_eq!([send("0"), send("86101"), send("600")], [2, 2, 0]);
+    assert_eq!(["0", "86101", "1.5s", "600"].map(send), [2, 2, 2, 0]);
     let _node = Node::start(&dir, &LOCAL);
-    assert_eq!(send("1200"), 0);
+    assert_eq!(send("20min"), 0);
     let outbox = ok(&dir, &["--json", "outbox"]);
     let left_s =
         |line: &str| serde_json::from_str::<serde_json::Value>(line).unwrap()["left_s"].as_u64();

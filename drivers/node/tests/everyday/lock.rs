@@ -250,3 +250,20 @@ fn a_locked_folder_keeps_its_proxy() {
     let _node = Node::start(&dir, &[RIGHT]);
     assert_eq!(status(&dir)["proxy"], proxy);
 }
+
+#[test]
+fn a_passphrase_is_its_files_first_line_however_that_was_saved() {
+    let [dir, stick] = ["locked", "stick"].map(Dir::new);
+    ok(&dir, &["id"]);
+    ok(&dir, &[RIGHT, "lock"]);
+    fs::create_dir_all(stick.path()).unwrap();
+    let file = format!("{}/passphrase", stick.text());
+    for bytes in [
+        b"\xef\xbb\xbfcorrect horse\r\n\xff is no text".to_vec(),
+        utf16("correct horse\r\nmore\r\n"),
+    ] {
+        fs::write(&file, bytes).unwrap();
+        let print = ["lock", "--print=config.toml", "--passphrase-file", &file];
+        ok(&dir, &print);
+    }
+}

@@ -2,6 +2,7 @@
 
 mod backup;
 mod config;
+mod durations;
 mod ending;
 mod hybrid;
 mod life;
@@ -24,6 +25,12 @@ fn ok(dir: &Dir, args: &[&str]) -> String {
     let (code, out, err) = dir.run(args);
     assert_eq!(code, 0, "{args:?}: {err}");
     out.trim().to_owned()
+}
+
+/// As PowerShell saves it.
+fn utf16(text: &str) -> Vec<u8> {
+    let marked = format!("\u{feff}{text}");
+    marked.encode_utf16().flat_map(u16::to_le_bytes).collect()
 }
 
 /// A `tom node` as a person runs it, with all that it prints in a file.

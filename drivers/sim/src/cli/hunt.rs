@@ -9,6 +9,7 @@ use anyhow::{Context, ensure};
 use indicatif::ProgressBar;
 use tom_core::error::{DropReason, TableName};
 use tom_engine::api::Request;
+use tom_host::duration;
 
 use super::output::Output;
 use super::{code, replay, say};
@@ -34,9 +35,9 @@ pub(super) struct Args {
     /// Let this known failure fail its runs, to get a small example of it
     #[arg(long, value_name = "NAME")]
     show: Option<String>,
-    /// The time for shrinking each kind of failure, in seconds; 0: none
-    #[arg(long, default_value_t = 60, value_name = "SECONDS")]
-    budget: u64,
+    /// The time for shrinking each kind of failure; 0: none
+    #[arg(long, value_name = "DURATION", default_value = "60s", value_parser = duration::or_seconds)]
+    budget: Duration,
     /// Write a .repro for each kind of failure into this directory
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
@@ -100,8 +101,8 @@ fn load(args: &Args) -> anyhow::Result<Loaded> {
 }
 
 fn show_example(args: &Args, loaded: &Loaded, seed: u64) -> anyhow::Result<()> {
-    let smallest = shrink_run(loaded.prepare(seed)?, Duration::from_secs(args.budget))?;
-    if args.budget > 0 {
+    let smallest = shrink_run(loaded.prepare(seed)?, args.budget)?;
+    if !args.budget.is_zero() {
         super::shrink::print(&smallest);
     }
     if let Some(dir) = &args.out

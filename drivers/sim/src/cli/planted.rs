@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use tom_core::planted::{Bug, set};
+use tom_host::duration;
 
 use super::load::Loaded;
 use super::say;
@@ -27,9 +28,9 @@ pub(super) struct Args {
     /// How many failures to shrink until one is small
     #[arg(long, default_value_t = 6)]
     tries: u32,
-    /// How long to shrink each failure, in seconds; 0: not at all
-    #[arg(long, default_value_t = 60)]
-    budget: u64,
+    /// How long to shrink each failure; 0: not at all
+    #[arg(long, value_name = "DURATION", default_value = "60s", value_parser = duration::or_seconds)]
+    budget: Duration,
 }
 
 /// Reads the name of a bug.
@@ -116,7 +117,7 @@ fn smallest(
     first: &Found,
 ) -> anyhow::Result<Option<(Shrunk, Found)>> {
     let mut best: Option<(Shrunk, Found)> = None;
-    if args.budget == 0 {
+    if args.budget.is_zero() {
         return Ok(best);
     }
     let mut next = Some(first.clone());
@@ -129,7 +130,7 @@ fn smallest(
         };
         let another = |setup: &Setup| fails_without(bug, setup);
         let options = Options {
-            budget: Duration::from_secs(args.budget),
+            budget: args.budget,
             another: Some(&another),
             ..Options::default()
         };

@@ -18,7 +18,6 @@ use crate::repro::{Expect, MAGIC, Repro, file_name, moment, print_of};
 use crate::run::{Outcome, QueueKind, Verdict, run as play};
 use crate::scenario::line::seconds;
 use crate::scenario::model::SuiteKind;
-use crate::scenario::units::read_span;
 use crate::scenario::{Files, Plan};
 use crate::shrink::Predicate;
 use crate::suite::Chosen;
@@ -61,13 +60,8 @@ pub(super) struct Args {
 }
 
 pub(super) fn time(text: &str) -> Result<Time, String> {
-    let text = text.trim();
-    let text = match text.parse::<f64>().is_ok() {
-        true => format!("{text}s"),
-        false => text.to_owned(),
-    };
-    let span = read_span(&text).map_err(|bad| format!("{}; {}", bad.problem, bad.remedy))?;
-    Ok(Time(span.0))
+    let since_start = tom_host::duration::or_seconds(text)?;
+    Ok(Time(since_start.as_nanos() as u64))
 }
 
 /// A run and its expected result.

@@ -28,7 +28,7 @@ pub(super) fn failure(failure: &anyhow::Error) {
     let shown = failure
         .downcast_ref::<ScenarioError>()
         .filter(|it| std::io::stderr().is_terminal() && std::path::Path::new(&it.file).is_file())
-        .and_then(|it| excerpt(it, &std::fs::read_to_string(&it.file).ok()?));
+        .and_then(|it| excerpt(it, &crate::load::read_text(it.file.as_ref()).ok()?));
     error(&shown.unwrap_or_else(|| format!("{failure:#}")));
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use indicatif::{ProgressBar, ProgressStyle};
+use tom_host::duration;
 
 use super::output::Output;
 use super::replay::{Again, saved, told};
@@ -26,9 +27,9 @@ pub(super) struct Args {
     /// Override the file's cryptographic suite
     #[arg(long, value_parser = super::load::suite, value_name = "real|real-memo|sim-fast")]
     suite: Option<SuiteKind>,
-    /// The time limit in seconds; the smallest failure found by then is written
-    #[arg(long, default_value_t = 600, value_name = "SECONDS")]
-    budget: u64,
+    /// The time limit; the smallest failure found by then is written
+    #[arg(long, value_name = "DURATION", default_value = "10min", value_parser = duration::or_seconds)]
+    budget: Duration,
     /// Parallel runs; 0: one per core
     #[arg(long, default_value_t = 0)]
     jobs: usize,
@@ -90,7 +91,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     let out = out.unwrap_or_else(|| beside(&args.file, args.seed));
     args.output.ensure_free(&out)?;
     if !again.run.fits_setup() {
-        let smallest = shrink_run(again.run, Duration::from_secs(args.budget))?;
+        let smallest = shrink_run(again.run, args.budget)?;
         print(&smallest);
         args.output
             .write(&out, &saved(&smallest.run, &smallest.outcome))?;
@@ -100,7 +101,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     let bar = if args.quiet {
         ProgressBar::hidden()
     } else {
-        ProgressBar::new(args.budget)
+        ProgressBar::new(args.budget.as_secs())
     };
     if let Ok(style) = ProgressStyle::with_template("{msg} {wide_bar} {pos}/{len} s") {
         bar.set_style(style);
@@ -125,7 +126,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
         std::panic::set_hook(Box::new(|_| {}));
     }
     let options = Options {
-        budget: Duration::from_secs(args.budget),
+        budget: args.budget,
         jobs: crate::parallel::threads(args.jobs),
         predicate,
         another: None,

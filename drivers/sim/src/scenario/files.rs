@@ -126,27 +126,8 @@ impl Files {
         if bytes.len() as u64 > LONGEST {
             return Err(long());
         }
-        decode(&bytes).map_err(|line| {
-            Bad::new("this is not text in UTF-8 or UTF-16", "convert it").at(file, line)
+        tom_host::text::decode(&bytes).map_err(|error| {
+            Bad::new("this is not text in UTF-8 or UTF-16", "convert it").at(file, error.line)
         })
-    }
-}
-
-/// Text as editors and spreadsheets save it, or the line at which it is none.
-pub(crate) fn decode(bytes: &[u8]) -> Result<String, usize> {
-    let wide = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
-        char::decode_utf16(rest.as_chunks().0.iter().copied().map(unit))
-            .collect::<Result<_, _>>()
-            .map_err(|_| 1)
-    };
-    match bytes {
-        [0xFF, 0xFE, rest @ ..] => wide(rest, u16::from_le_bytes),
-        [0xFE, 0xFF, rest @ ..] => wide(rest, u16::from_be_bytes),
-        [0xEF, 0xBB, 0xBF, text @ ..] | text => {
-            str::from_utf8(text).map(str::to_owned).map_err(|error| {
-                memchr::memchr_iter(b'\n', text.get(..error.valid_up_to()).unwrap_or(&[])).count()
-                    + 1
-            })
-        }
     }
 }

@@ -85,8 +85,6 @@ pub use explain::explain;
 #[cfg(tools)]
 pub use files::Files;
 #[cfg(tools)]
-pub(crate) use files::decode;
-#[cfg(tools)]
 pub(crate) use fleet::Fleet;
 #[cfg(tools)]
 pub(crate) use hunt::{FAULTS, HUNT_NODES, HuntOptions, kind_name};

@@ -39,9 +39,9 @@ impl Builder {
             return;
         };
         let is_hidden = self.advertise == crate::pump::Advertise::These(Vec::new());
-        self.sources.meet |= or_meet && !is_hidden && saved.get("meet") == Some("true");
+        self.sources.meet |= or_meet && !is_hidden && saved.is("meet", "true");
         if self.sources.dht_routers.is_empty() {
-            self.sources.dht_routers = saved.list("dht-router").map(Into::into).collect();
+            self.sources.dht_routers = saved.get("dht-router").unwrap_or_default().into();
         }
     }
 

@@ -106,7 +106,7 @@ mod tests {
     fn options_that_a_program_leaves_off_do_not_undo_the_saved_ones() {
         let left_off = Builder::default().hybrid_only(false).contacts_only(false);
         let mut builder = left_off.store("store");
-        builder.obey(&Saved::parse(ALL.as_bytes()));
+        builder.obey(&Saved::parse(ALL.as_bytes()).unwrap());
         assert!(builder.contacts_only && builder.hybrid_only && builder.only_decisions);
         let strict = Connectivity::default().strict(true).relayed(false);
         let wanted = strict.ipv6_only(true).port_mapping(false);
@@ -119,7 +119,7 @@ mod tests {
     fn a_program_that_asks_for_the_opposite_gets_it() {
         let addrs = vec!["[2001:db8::7]:4433".parse().unwrap()];
         let mut builder = Builder::default().open(true).advertise(addrs.clone());
-        builder.obey(&Saved::parse(ALL.as_bytes()));
+        builder.obey(&Saved::parse(ALL.as_bytes()).unwrap());
         assert_eq!(builder.advertise, Advertise::These(addrs));
         assert_eq!(builder.open, Some(true));
     }

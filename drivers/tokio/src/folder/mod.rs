@@ -76,15 +76,12 @@ pub fn read(path: &Path) -> io::Result<Vec<u8>> {
     sealed::open(&locked.files_key()?, path, &bytes)
 }
 
-/// The same for text.
+/// The same for text, as editors save it.
 ///
 /// # Errors
-/// As for [`read`], and if it is not UTF-8.
+/// As for [`read`], and if it is neither UTF-8 nor UTF-16.
 pub fn read_to_string(path: &Path) -> io::Result<String> {
-    if ROUTER {
-        return fs::read_to_string(path);
-    }
-    io::read_to_string(read(path)?.as_slice())
+    Ok(tom_host::text::decode(&read(path)?)?)
 }
 
 /// Replaces a file's contents atomically.

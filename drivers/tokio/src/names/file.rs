@@ -55,7 +55,7 @@ impl File {
             text => text?,
         };
         // A power cut may leave zeros in place of an appended line.
-        let text = text.trim_start_matches('\u{feff}').trim_end_matches('\0');
+        let text = text.trim_end_matches('\0');
         Ok(Self {
             text: text.into(),
             path,

@@ -4,10 +4,11 @@ import { createHash } from "node:crypto";
 import { type FileHandle, mkdir, open, readdir, readFile, realpath, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { CodedError, messageOf, RequestError } from "../errors.js";
-import { type Change, COPIED, SETTINGS, type Store, type StoredRecord } from "../store.js";
+import { type Change, COPIED, type Store, type StoredRecord } from "../store.js";
 import { isCopy, markOf } from "./copies.js";
 import { codeOf, sync } from "./disk.js";
 import { lock } from "./lock.js";
+import { readSettings } from "./settings.js";
 
 /** What was removed is overwritten after this time, or once the file has doubled. */
 const REWRITE_MS = 60_000;
@@ -40,16 +41,6 @@ function parse(path: string, text: string): Change[] {
     if (at === lines.length - 1 && (lacksItsEnd || it.includes("\0\0"))) return [];
     throw new Error(`${path} is damaged in line ${at + 1}; restore it, or remove that line to lose what it held`);
   });
-}
-
-/** A file that cannot be read may have a privacy option, so no node starts without it. */
-async function readSettings(folder: string): Promise<StoredRecord[]> {
-  try {
-    return [{ key: SETTINGS, version: 1, expires: null, bytes: await readFile(join(folder, "config.toml")) }];
-  } catch (cause) {
-    if (codeOf(cause) === "ENOENT") return [];
-    throw new CodedError(`cannot read config.toml: ${messageOf(cause)}`, { code: "cannot_start", cause });
-  }
 }
 
 class FileStore implements Store {

@@ -13,6 +13,7 @@ use tokio::time::Instant;
 use tom::api::{Code, Hex, request};
 use tom::local_api::Failure;
 use tom::local_api::answers::Message;
+use tom_host::duration;
 
 use crate::shared::control::Connection;
 use crate::shared::host::{Host, restart};
@@ -55,9 +56,9 @@ pub(crate) struct BotArgs {
     /// Read this port, which `tom port` has opened, instead of the default one. Answers go to the sender's default port
     #[arg(long, value_name = "NAME")]
     port: Option<String>,
-    /// How many seconds the command may take
-    #[arg(long, value_name = "SECS", default_value_t = 30)]
-    timeout: u64,
+    /// How long the command may take
+    #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = duration::or_seconds)]
+    timeout: Duration,
     #[command(flatten)]
     join: Join,
     /// The program and its arguments; without one, the answer is an echo
@@ -221,7 +222,7 @@ async fn answer(args: &BotArgs, host: &Host, message: &Message) -> anyhow::Resul
 async fn output_of(
     child: &mut tokio::process::Child,
     input: &[u8],
-    secs: u64,
+    limit: Duration,
 ) -> anyhow::Result<Vec<u8>> {
     let pipes = child.stdin.take().zip(child.stdout.take());
     let (mut stdin, stdout) = pipes.context("the command has no pipes")?;
@@ -241,8 +242,8 @@ async fn output_of(
         Ok((output, child.wait().await?))
     };
     let both = async { tokio::try_join!(write, read) };
-    let Ok(result) = tokio::time::timeout(Duration::from_secs(secs), both).await else {
-        bail!("the command took more than {secs} s");
+    let Ok(result) = tokio::time::timeout(limit, both).await else {
+        bail!("the command took more than {} s", limit.as_secs_f64());
     };
     let ((), (mut output, status)) = result?;
     ensure!(

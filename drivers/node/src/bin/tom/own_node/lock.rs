@@ -156,7 +156,7 @@ fn name_foreign_files(dir: &Path) -> anyhow::Result<()> {
 
 fn print(common: &Common, path: &Path) -> anyhow::Result<u8> {
     let bytes = folder::read(path).with_context(|| format!("cannot read {}", path.display()))?;
-    let text = String::from_utf8_lossy(&bytes);
+    let text = tom_host::text::decode_lossy(&bytes);
     if common.json {
         say::line(json!({ "text": text }));
     } else if std::io::IsTerminal::is_terminal(&std::io::stdout()) {

@@ -179,13 +179,7 @@ async fn plan(common: &Common, args: &RetireArgs) -> anyhow::Result<Plan> {
     } else if args.statement == ["-"] {
         let mut bytes = Vec::new();
         io::stdin().take(MAX_TEXT).read_to_end(&mut bytes)?;
-        // Without its zeros, UTF-16 reads like ASCII.
-        bytes.retain(|byte| *byte != 0);
-        (
-            String::from_utf8_lossy(&bytes).into(),
-            Vec::new(),
-            Vec::new(),
-        )
+        (tom_host::text::decode_lossy(&bytes), Vec::new(), Vec::new())
     } else {
         (args.statement.join(" "), Vec::new(), Vec::new())
     };

@@ -7,6 +7,7 @@ use clap::Args;
 use serde_json::json;
 use tom::api::{Code, Hex, Outcome, request};
 use tom::local_api::Failure;
+use tom_host::duration;
 
 use super::stream;
 use super::target::{self, TargetArgs};
@@ -29,12 +30,19 @@ pub(crate) struct CallArgs {
     target: TargetArgs,
     /// The request; `-` reads it from stdin, byte for byte [default: empty]
     text: Option<String>,
-    /// How many seconds to wait for the reply [default: 10, and more over a slow carrier]
-    #[arg(long, value_name = "SECS", value_parser = clap::value_parser!(u32).range(1..=3_600))]
-    wait: Option<u32>,
+    /// How long to wait for the reply [default: 10s, and more over a slow carrier]
+    #[arg(long = "wait", value_name = "DURATION", value_parser = wait_ms)]
+    wait_ms: Option<u32>,
     /// Running it twice does no harm, so another provider may be tried after silence
     #[arg(long)]
     idempotent: bool,
+}
+
+fn wait_ms(text: &str) -> Result<u32, &'static str> {
+    let millis = u32::try_from(duration::or_seconds(text)?.as_millis()).ok();
+    millis
+        .filter(|millis| (1_000..=3_600_000).contains(millis))
+        .ok_or("a call waits from 1s to 1h")
 }
 
 #[derive(Debug, Args)]
@@ -64,9 +72,7 @@ pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> 
     let call = patience::explain(reason, args.target.call(common, bytes)).await?;
     let provider = call.to.first().map(|provider| provider.0);
     let calling = async {
-        let call = call
-            .deadline_ms(args.wait.map(|secs| secs * 1_000))
-            .idempotent(args.idempotent);
+        let call = call.deadline_ms(args.wait_ms).idempotent(args.idempotent);
         let mut node = Connection::running(common).await?;
         match node.call_with_json(call).await {
             Ok(answer) => Ok(answer),

@@ -4,6 +4,7 @@ use clap::Args;
 use tom::api::reply::Granted;
 use tom::api::{Hex, request};
 use tom_engine::wire::grant::{Grant, PROVIDE};
+use tom_host::duration;
 
 use super::{ALL_RIGHTS, target};
 use crate::shared::control::ask;
@@ -61,17 +62,8 @@ pub(crate) struct ListArgs {
 }
 
 fn seconds(text: &str) -> Result<u32, &'static str> {
-    let units = [('s', 1), ('m', 60), ('h', 3_600), ('d', DAY_S)];
-    let in_unit = |(unit, seconds)| {
-        text.strip_suffix(unit)?
-            .parse::<u32>()
-            .ok()?
-            .checked_mul(seconds)
-    };
-    let seconds = units.into_iter().find_map(in_unit);
-    seconds
-        .filter(|seconds| (1..=MAX_LIFE_S).contains(seconds))
-        .ok_or("write a number and s, m, h or d, from 1s to 30d")
+    duration::whole_seconds(duration::parse(text)?, MAX_LIFE_S)
+        .ok_or("a grant lasts whole seconds, from 1s to 30d")
 }
 
 pub(super) async fn grant(common: &Common, args: GrantArgs) -> anyhow::Result<u8> {

@@ -42,14 +42,13 @@ pub(crate) struct InviteArgs {
 }
 
 fn page_url(text: &str) -> Result<String, &'static str> {
-    let rest = text
-        .strip_prefix("https://")
-        .or(text.strip_prefix("http://"));
-    if rest.is_none_or(|rest| rest.is_empty() || rest.starts_with('/')) {
-        return Err("give the page's whole address, such as https://example.org/chat/");
-    }
     if text.contains(|c: char| c == '#' || c.is_whitespace() || c.is_control()) {
         return Err("a page's address has no `#` and no spaces");
+    }
+    // The build for routers has no room for this library.
+    #[cfg(feature = "cli")]
+    if !url::Url::parse(text).is_ok_and(|url| ["http", "https"].contains(&url.scheme())) {
+        return Err("give the page's whole address, such as https://example.org/chat/");
     }
     Ok(text.into())
 }

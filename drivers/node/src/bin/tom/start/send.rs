@@ -5,11 +5,12 @@ use std::io::{IsTerminal, Read};
 use std::time::Duration;
 
 use anyhow::Context;
-use clap::{Args, value_parser};
+use clap::Args;
 use serde_json::json;
 use tom::api::{Code, Id, reply, request};
 use tom::local_api::answers::{Delivery, Version};
 use tom::{Outgoing, local_api};
+use tom_host::duration;
 
 use crate::shared::control::patience::{self, accepted};
 use crate::shared::control::{self, Answer, Connection, Request, add_fields};
@@ -19,7 +20,7 @@ use crate::shared::{Common, DONE, Join, NOT_PROVEN, WrongInput, meet, unlock};
 
 /// More than any message may have, but small enough to reach the node and get its error.
 const TOO_LONG: u64 = 80 << 10;
-const MAX_LIFE_S: u64 = 86_100;
+const MAX_LIFE_S: u32 = 86_100;
 /// Another node allows for clocks that differ, but a device does not. Spec DEV-25.
 const LIFE_IS_OVER: &str = "its life is over: no device runs it any more, but a computer may take it for five more minutes";
 /// From this version of the local API on, `send` takes a lifetime.
@@ -40,14 +41,14 @@ pub(crate) struct SendArgs {
     /// The message, as many words as you like; `-` or nothing reads it from stdin, byte for byte
     #[arg(allow_negative_numbers = true)]
     text: Vec<OsString>,
-    /// How many seconds to wait for the proof of delivery
-    #[arg(long, value_name = "SECS", default_value_t = 10)]
-    wait: u64,
+    /// How long to wait for the proof of delivery
+    #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = duration::or_seconds)]
+    wait: Duration,
     /// Return as soon as the message is accepted, and so safe on disk, with exit code 0
     #[arg(long, conflicts_with = "wait")]
     no_wait: bool,
-    /// Let the message expire after so many seconds. A device runs no command later; a computer allows five more minutes for its clock
-    #[arg(long, value_name = "SECS", value_parser = value_parser!(u64).range(1..=MAX_LIFE_S))]
+    /// Let the message expire after this time. A device runs no command later; a computer allows five more minutes for its clock
+    #[arg(long, value_name = "DURATION", value_parser = life_s)]
     life: Option<u64>,
     /// Send to this port of the recipient instead of the default one
     #[arg(long, value_name = "NAME")]
@@ -65,6 +66,12 @@ pub(crate) struct SendArgs {
     skip_unsendable: bool,
     #[command(flatten)]
     join: Join,
+}
+
+fn life_s(text: &str) -> Result<u64, &'static str> {
+    duration::whole_seconds(duration::or_seconds(text)?, MAX_LIFE_S)
+        .map(u64::from)
+        .ok_or("a life is whole seconds, from 1s to 23h55min")
 }
 
 /// How far a message has come when the command stops waiting.
@@ -106,7 +113,11 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
         );
     }
     let bytes = message(args.text)?;
-    let wait = Duration::from_secs(if args.no_wait { 0 } else { args.wait });
+    let wait = if args.no_wait {
+        Duration::ZERO
+    } else {
+        args.wait
+    };
     let outlasts_life = args.life.is_some_and(|life| life <= wait.as_secs());
 
     if let Some(mut node) = Connection::find(common).await? {

@@ -45,7 +45,7 @@ struct Field {
 
 pub(crate) fn run(common: &Common, args: &DecodeArgs) -> anyhow::Result<u8> {
     let hex = if args.hex == "-" {
-        std::io::read_to_string(std::io::stdin().lock())?
+        std::io::read_to_string(tom_host::text::reader(std::io::stdin().lock()))?
     } else {
         args.hex.clone()
     };

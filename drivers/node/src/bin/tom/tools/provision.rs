@@ -4,9 +4,10 @@ use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use clap::{ArgGroup, Args, value_parser};
+use clap::{ArgGroup, Args};
 use serde_json::json;
 use tom_device::{Channel, Host, Page, Recovery, SecondGateway};
+use tom_host::duration;
 
 use crate::shared::options::headings;
 use crate::shared::output::say;
@@ -29,7 +30,7 @@ pub(crate) struct ProvisionArgs {
     #[arg(long, value_name = "WHO")]
     recovery: Option<String>,
     /// The time between two readings
-    #[arg(long, value_name = "SECONDS", default_value_t = 3_600, value_parser = value_parser!(u32).range(1..=86_400))]
+    #[arg(long, value_name = "DURATION", default_value = "1h", value_parser = interval_s)]
     every: u32,
     /// Sensors reach the gateway there. Their firmware has to resolve a name or an IPv6 address
     #[arg(long, value_name = "HOST:PORT", value_parser = reachable)]
@@ -52,6 +53,11 @@ pub(crate) struct ProvisionArgs {
 struct Place {
     address: SocketAddrV4,
     host: Option<Host>,
+}
+
+fn interval_s(text: &str) -> Result<u32, &'static str> {
+    duration::whole_seconds(duration::or_seconds(text)?, 86_400)
+        .ok_or("that time is whole seconds, from 1s to 1d")
 }
 
 fn reachable(text: &str) -> Result<Place, &'static str> {

@@ -11,6 +11,7 @@ use serde::Serialize;
 use serde_json::json;
 use tokio::time::Instant;
 use tom::api::{Event, request};
+use tom_host::duration;
 
 use super::trace;
 use crate::shared::control::{Answer, Connection, Request, patience};
@@ -43,17 +44,17 @@ pub(crate) struct StressArgs {
     /// How many messages to send at a steady pace
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = value_parser!(u32).range(..=1_000_000))]
     pings: u32,
-    /// The milliseconds between two pings
-    #[arg(long, value_name = "MS", default_value_t = 100)]
-    interval: u16,
+    /// The time between two pings; a bare number counts milliseconds
+    #[arg(long, value_name = "DURATION", default_value = "100ms", value_parser = duration::or_millis)]
+    interval: Duration,
     /// How many to send after that, as fast as they are proven
     #[arg(long, value_name = "N", default_value_t = 200, value_parser = value_parser!(u32).range(..=1_000_000))]
     burst: u32,
     /// The bytes in each message
     #[arg(long, value_name = "BYTES", default_value_t = 0)]
     size: u16,
-    /// How many seconds to wait for each proof
-    #[arg(long, value_name = "SECS", default_value_t = 10, value_parser = value_parser!(u64).range(1..=3_600))]
+    /// How long to wait for each proof
+    #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = wait_s)]
     wait: u64,
     #[command(flatten)]
     join: Join,
@@ -183,6 +184,13 @@ pub(crate) async fn run(common: &Common, args: StressArgs) -> anyhow::Result<u8>
     Ok(if is_whole { DONE } else { NOT_PROVEN })
 }
 
+/// It is also the life of each message.
+fn wait_s(text: &str) -> Result<u64, &'static str> {
+    duration::whole_seconds(duration::or_seconds(text)?, 3_600)
+        .map(u64::from)
+        .ok_or("this wait is whole seconds, from 1s to 1h")
+}
+
 /// After Ctrl-C it sends no more, and waits for those under way.
 async fn phases(args: &StressArgs, host: &Host, to: String) -> anyhow::Result<(Phase, Phase)> {
     let on_port = |port| Request::Follow {
@@ -221,7 +229,7 @@ async fn phases(args: &StressArgs, host: &Host, to: String) -> anyhow::Result<(P
         let results: Vec<_> = results.buffer_unordered(IN_FLIGHT).try_collect().await?;
         anyhow::Ok(Phase::new(&results, begun.elapsed()))
     };
-    let pings = phase(args.pings, Duration::from_millis(args.interval.into())).await?;
+    let pings = phase(args.pings, args.interval).await?;
     let is_there = pings.sent == 0 || pings.delivered > 0;
     let burst = phase(if is_there { args.burst } else { 0 }, Duration::ZERO).await?;
     Ok((pings, burst))

@@ -8,6 +8,7 @@ use tom::api::reply::{Attempt, KnownPeer, Path};
 use tom::api::request;
 use tom::local_api::answers::Delivery;
 use tom::names::{Names, claimed};
+use tom_host::duration;
 
 use crate::shared::control::{Answer, Connection, Request, patience};
 use crate::shared::host::Host;
@@ -32,9 +33,9 @@ const MAX_LIFE_S: u64 = 3_600;
 pub(crate) struct TraceArgs {
     /// The recipient: an address, a name from `tom names` or `tom peers`, or an invite
     address: String,
-    /// How many seconds to wait for the proof of delivery
-    #[arg(long, value_name = "SECS", default_value_t = 10)]
-    wait: u64,
+    /// How long to wait for the proof of delivery
+    #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = duration::or_seconds)]
+    wait: Duration,
     #[command(flatten)]
     join: Join,
 }
@@ -44,12 +45,14 @@ pub(crate) async fn run(common: &Common, args: TraceArgs) -> anyhow::Result<u8> 
     let who = who::recipient(common, &args.join, &args.address, who::Bare::Refused).await?;
     let host = Host::open(common, &args.join, &who).await?;
     let mut node = host.talk().await?;
+    let wait = args.wait;
+    let life_s = wait.as_secs() + u64::from(wait.subsec_nanos() > 0);
     let probe = Request::Follow {
         port: None,
         to: who.address.to_string(),
         hex: String::new(),
         // Nobody needs it later.
-        life_s: Some(args.wait.clamp(1, MAX_LIFE_S)),
+        life_s: Some(life_s.clamp(1, MAX_LIFE_S)),
         trace: true,
     };
     node.put(&probe).await?;
@@ -57,7 +60,6 @@ pub(crate) async fn run(common: &Common, args: TraceArgs) -> anyhow::Result<u8> 
         Some(first) => first,
         None => Answer::empty()?,
     };
-    let wait = Duration::from_secs(args.wait);
     let _over = tokio::time::timeout(wait, furthest(&mut node, &mut last)).await;
     // The first connection may still be following the message.
     let mut node = host.talk().await?;

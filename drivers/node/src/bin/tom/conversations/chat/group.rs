@@ -49,7 +49,7 @@ pub(super) async fn is_meant(common: &Common, given: &str) -> bool {
     is_joined && !matches!(person, Ok(Some(_)))
 }
 
-pub(super) async fn run(common: &Common, given: &str, wait_s: u64) -> anyhow::Result<u8> {
+pub(super) async fn run(common: &Common, given: &str, wait: Duration) -> anyhow::Result<u8> {
     let mut group = Group::open(common, given).await?;
     let people = who::Directory::ask(&common.dir()?, Some(&mut group.node)).await?;
     let (mut screen, typed) = Screen::open(common.json)?;
@@ -63,7 +63,7 @@ pub(super) async fn run(common: &Common, given: &str, wait_s: u64) -> anyhow::Re
         lost: 0,
     };
     let ended = tokio::select! {
-        ended = chat.talk(common, typed, Duration::from_secs(wait_s)) => ended.map(|()| DONE),
+        ended = chat.talk(common, typed, wait) => ended.map(|()| DONE),
         () = ending::requested(false) => Ok(super::code_if_cut_short()),
     };
     let lines = chat.typed;

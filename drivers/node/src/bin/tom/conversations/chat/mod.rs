@@ -25,6 +25,7 @@ use clap::Args;
 use serde_json::json;
 use tokio::time::{Instant, MissedTickBehavior};
 use tom::api::request;
+use tom_host::duration;
 
 use super::conversation::{Change, Line, Lines, Progress, Update};
 use crate::shared::control::{Connection, Request};
@@ -52,9 +53,9 @@ const LOOK: Duration = Duration::from_millis(250);
 pub(crate) struct ChatArgs {
     /// The other person: an address, a name from `tom names` or `tom peers`, or an invite. Or one of your groups
     who: String,
-    /// After the last line, how many seconds to wait for proofs of delivery
-    #[arg(long, value_name = "SECS", default_value_t = 10)]
-    wait: u64,
+    /// After the last line, how long to wait for proofs of delivery
+    #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = duration::or_seconds)]
+    wait: Duration,
     #[command(flatten)]
     join: Join,
 }
@@ -86,7 +87,7 @@ pub(crate) async fn run(common: &Common, args: ChatArgs) -> anyhow::Result<u8> {
     };
     let mut post = Post::open(host.talk().await?, who.address.to_string()).await;
     let ended = tokio::select! {
-        ended = chat.talk(common, typed, &mut post, Duration::from_secs(args.wait)) => ended.map(|()| DONE),
+        ended = chat.talk(common, typed, &mut post, args.wait) => ended.map(|()| DONE),
         () = ending::requested(false) => Ok(code_if_cut_short()),
     };
     let mut lines = chat.lines;

@@ -9,6 +9,7 @@ use serde_json::json;
 use tokio::time::Instant;
 use tom::api::reply::{Post, Proof};
 use tom::api::{Event, Hex, request};
+use tom_host::duration;
 
 use super::named::{Group, GroupArg};
 use super::read::Cursor;
@@ -39,9 +40,9 @@ pub(crate) struct PostArgs {
     /// Leave out and list what cannot be sent of a folder: links, special or unreadable files, and names that cannot travel
     #[arg(long, requires = "file")]
     skip_unsendable: bool,
-    /// How many seconds to wait for the proofs
-    #[arg(long, value_name = "SECS", default_value_t = 10)]
-    wait: u32,
+    /// How long to wait for the proofs
+    #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = duration::or_seconds)]
+    wait: Duration,
 }
 
 #[derive(Debug, Args)]
@@ -51,9 +52,9 @@ pub(crate) struct ProofsArgs {
     group: GroupArg,
     /// The post's id, from `tom group post` or `tom group read`
     post: Hex,
-    /// How many seconds to wait for those that are missing
-    #[arg(long, value_name = "SECS", default_value_t = 0)]
-    wait: u32,
+    /// How long to wait for those that are missing
+    #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = duration::or_seconds)]
+    wait: Duration,
 }
 
 /// Whether a post has reached everybody that it is for.
@@ -157,11 +158,10 @@ async fn report(
     common: &Common,
     mut group: Group,
     post: &Hex,
-    wait_s: u32,
+    wait: Duration,
     is_expired: bool,
 ) -> anyhow::Result<u8> {
     let people = who::Directory::ask(&common.dir()?, Some(&mut group.node)).await?;
-    let wait = Duration::from_secs(wait_s.into());
     let end = Instant::now() + wait;
     let mut proofs = group.proofs(post, wait.min(patience::USUAL_WAIT)).await?;
     let missing: Vec<&Proof> = proofs.iter().filter(|proof| !proof.proven).collect();

@@ -7,6 +7,7 @@ use serde_json::json;
 use tokio::time::Instant;
 use tom::api::from_json::Named;
 use tom::api::{Code, Event, GroupState, Hex, MemberRole, reply, request};
+use tom_host::duration;
 
 use super::named::{Group, GroupArg, Purpose};
 use crate::shared::control::changes::Changes;
@@ -37,9 +38,9 @@ pub(crate) struct InviteArgs {
 pub(crate) struct AcceptArgs {
     #[command(flatten)]
     group: GroupArg,
-    /// How many seconds to wait until the inviter has added you
-    #[arg(long, value_name = "SECS", default_value_t = 10)]
-    wait: u32,
+    /// How long to wait until the inviter has added you
+    #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = duration::or_seconds)]
+    wait: Duration,
 }
 
 #[derive(Debug, Args)]
@@ -242,7 +243,7 @@ pub(super) async fn accept(common: &Common, args: AcceptArgs) -> anyhow::Result<
         "waiting for the node of {}, which has to be online to add you",
         people.name(&inviter)
     );
-    let added = until_added(&mut group, accepted, Duration::from_secs(args.wait.into()));
+    let added = until_added(&mut group, accepted, args.wait);
     let now = patience::explain(&reason, added).await?;
     if now.state == GroupState::Member {
         return Ok(tell(common, &now, format_args!("joined {}", group.name)));

@@ -10,6 +10,7 @@ use serde_json::json;
 use tokio::time::{Instant, sleep};
 use tom::api::reply::Publication;
 use tom::api::{Hex, request};
+use tom_host::duration;
 
 use super::read::{shown, utf8};
 use crate::shared::control::{Answer, Connection, add_fields, ask, patience};
@@ -50,16 +51,17 @@ pub(crate) struct PubArgs {
     /// What the owner's `tom grant WHO NAME --topic` has printed
     #[arg(long)]
     grant: Option<Hex>,
-    /// How many seconds to wait for another subscriber
-    #[arg(long, value_name = "SECS", default_value_t = 10)]
-    wait: u32,
+    /// How long to wait for another subscriber
+    #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = duration::or_seconds)]
+    wait: Duration,
 }
 
 impl TopicArgs {
     async fn join(&self, common: &Common) -> anyhow::Result<Topic> {
         let secret = match (&self.secret_file, std::env::var(SECRET)) {
             (Some(file), _) => Some(
-                std::fs::read_to_string(file)
+                std::fs::read(file)
+                    .and_then(|bytes| Ok(tom_host::text::decode(&bytes)?))
                     .map_err(|why| WrongInput(format!("cannot read {}: {why}", file.display())))?,
             ),
             (None, Ok(secret)) => Some(secret),
@@ -161,8 +163,7 @@ pub(super) async fn publish(common: &Common, args: PubArgs) -> anyhow::Result<u8
     let text = super::given_bytes(args.text, super::MAX_BODY)?;
     let hex = super::body(text)?;
     let mut topic = args.topic.join(common).await?;
-    let wait = Duration::from_secs(args.wait.into());
-    let publishing = topic.publish(hex, args.grant, wait);
+    let publishing = topic.publish(hex, args.grant, args.wait);
     let peers = match patience::explain(ANOTHER_SUBSCRIBER, publishing).await {
         Ok(peers) => peers,
         Err(error) => return Err(restart::with_cause(common, error).await),

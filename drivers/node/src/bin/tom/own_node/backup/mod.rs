@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, bail, ensure};
 use clap::Args;
 use serde_json::json;
+use tom_host::text;
 use zeroize::Zeroizing;
 
 use super::lock;
@@ -165,14 +166,16 @@ fn write_new(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
 /// What is there already is newer.
 fn put_back(path: &Path, saved: &[u8]) -> anyhow::Result<()> {
     let _turn = tom::folder::take_turn(path).map_err(failed("write", path))?;
-    let Ok(newer) = std::fs::read_to_string(path) else {
+    let Ok(newer) = std::fs::read(path) else {
         return write_new(path, saved);
     };
     if path.ends_with("names") {
+        let newer =
+            text::decode(&newer).with_context(|| format!("cannot read {}", path.display()))?;
         // Of two lines for one name, the later counts.
-        let both = format!("{}\n{newer}", String::from_utf8_lossy(saved));
+        let both = format!("{}\n{newer}", text::decode_lossy(saved));
         tom_host::replace(path, &both).map_err(failed("write", path))?;
-    } else if newer.as_bytes() != saved {
+    } else if newer != saved {
         let text = format!("{} is newer than the backup's, and stays", path.display());
         say::note(json!({ "kept": path }), &text);
     }
@@ -204,7 +207,7 @@ pub(super) fn sign_retirement(args: &BackupArgs) -> anyhow::Result<Retiring> {
     })?;
     let bytes_of =
         |name| say::unhex(files.get(name).map_or("", String::as_str)).map_err(WrongInput);
-    let text_of = |name| bytes_of(name).map(|it| String::from_utf8_lossy(&it).into_owned());
+    let text_of = |name| bytes_of(name).map(|it| text::decode_lossy(&it));
     let (_, identity) = identity_in(&files)?;
     let identity = tom::Identity::parse(&identity).context("the identity cannot be read")?;
     let names = text_of("names")?;

@@ -6,12 +6,13 @@ use std::str::FromStr;
 
 use tom::Carrier;
 use tom::local_api::carrier::Description;
+use tom_host::duration;
 
 use crate::shared::WrongInput;
 
 const FORMS: &str = "write serial:DEVICE,BAUD or 'exec:PROGRAM ARGUMENTS' or stdio";
 const OPTIONS: &str =
-    "peer=ADDRESS, speed=BYTES_PER_SECOND, round-trip=TIME, metered, bus[=BYTES] and gateway";
+    "peer=ADDRESS, speed=BYTES_PER_SECOND, round-trip=DURATION, metered, bus[=BYTES] and gateway";
 /// A start bit, eight data bits and a stop bit.
 const BITS_PER_BYTE: u32 = 10;
 
@@ -98,9 +99,8 @@ fn add_options(options: &str, to: &mut Description) -> Result<(), String> {
                 to.bytes_per_s = Some(speed.parse().or(Err(wrong))?);
             }
             (_, Some(("round-trip", time))) => {
-                let wrong =
-                    "a round trip is a whole number with ms, s or min, as in round-trip=30s";
-                to.round_trip_ms = Some(millis(time).ok_or(wrong)?);
+                let time = duration::parse(time).map_err(|how| format!("round-trip: {how}"))?;
+                to.round_trip_ms = Some(u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
             }
             (_, Some(("peer", address))) => to.peer = Some(address.into()),
             _ => {
@@ -111,17 +111,6 @@ fn add_options(options: &str, to: &mut Description) -> Result<(), String> {
         }
     }
     Ok(())
-}
-
-fn millis(time: &str) -> Option<u64> {
-    let (number, unit) = time.split_at(time.find(char::is_alphabetic)?);
-    let unit = match unit {
-        "ms" => 1,
-        "s" => 1_000,
-        "min" => 60_000,
-        _ => return None,
-    };
-    Some(u64::from(number.parse::<u32>().ok()?) * unit)
 }
 
 /// Reads `DEVICE,BAUD[,OPTION...]`.
@@ -168,6 +157,7 @@ mod tests {
             read(text),
             ("serial:/dev/by-path/0:1.2,19200".into(), modem)
         );
+        assert_eq!(read(&text.replace("10min", "10m")), read(text));
         let bus = Carrier::bus(64).speed(960, Span::from_millis(100));
         assert_eq!(read("serial:COM3,9600,bus=64,gateway").1, bus.gateway());
     }
@@ -195,7 +185,7 @@ mod tests {
             ("serial:,9600", "baud rate"),
             ("serial:COM3,9600,fast", "`fast` is no option"),
             ("serial:COM3,9600,bus=300", "at most 255"),
-            ("serial:COM3,9600,round-trip=3", "ms, s or min"),
+            ("serial:COM3,9600,round-trip=3", "such as 250ms"),
             ("serial:COM3,9600,speed=1k", "bytes per second"),
             ("serial:COM3,9600,peer=Ann", "address"),
             ("serial:COM3,9600,gateway", "bus"),

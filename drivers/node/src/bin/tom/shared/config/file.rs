@@ -63,24 +63,6 @@ fn is_switch(arg: &Arg) -> bool {
     !arg.get_action().takes_values()
 }
 
-/// Notepad and PowerShell may write a byte-order mark, and UTF-16. The error is a line number.
-fn decode(bytes: &[u8]) -> Result<String, usize> {
-    let utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
-        let units: Vec<u16> = rest.as_chunks().0.iter().copied().map(unit).collect();
-        String::from_utf16(&units).map_err(|_| 1)
-    };
-    match bytes {
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        _ => match str::from_utf8(bytes) {
-            Ok(text) => Ok(text.trim_start_matches('\u{feff}').into()),
-            Err(error) => Err(bytes[..error.valid_up_to()]
-                .split(|byte| *byte == b'\n')
-                .count()),
-        },
-    }
-}
-
 /// TOML has only `true` and `false` in small letters. The length of the line stays.
 fn with_small_booleans(line: &str) -> String {
     let Some((key, rest)) = line.split_once('=') else {
@@ -110,7 +92,8 @@ impl ConfigFile {
     /// An empty file counts as a missing one.
     pub(super) fn parse(dir: &Path, bytes: &[u8]) -> Result<Self, WrongInput> {
         let mut file = Self::missing(dir);
-        let text = decode(bytes).map_err(|line| file.wrong(line, "save it as UTF-8"))?;
+        let text = tom_host::text::decode(bytes)
+            .map_err(|error| file.wrong(error.line, "save it as UTF-8"))?;
         file.text = Some(text).filter(|text| !text.is_empty());
         Ok(file)
     }
@@ -139,7 +122,7 @@ impl ConfigFile {
             .unwrap_or_default()
             .split_inclusive('\n');
         let text: String = lines.map(with_small_booleans).collect();
-        let line_of = |at: usize| 1 + text.bytes().take(at).filter(|byte| *byte == b'\n').count();
+        let line_of = |at: usize| tom_host::text::line_at(text.as_bytes(), at);
         let table = DeTable::parse(&text).map_err(|error| {
             let line = line_of(error.span().map_or(0, |span| span.start));
             self.wrong(

@@ -35,6 +35,7 @@ pub(crate) struct Passphrase(Zeroizing<String>);
 
 impl Passphrase {
     fn first_line_of(text: &str) -> anyhow::Result<Self> {
+        // `$(cat FILE)` brings a byte-order mark into a variable too.
         let mut lines = text.trim_start_matches('\u{feff}').lines();
         let line = lines.next().unwrap_or_default();
         ensure!(
@@ -152,7 +153,7 @@ impl Passphrase {
 /// What follows that line need not be text.
 fn read_line(source: impl Read) -> io::Result<Zeroizing<String>> {
     let mut line = Zeroizing::new(String::new());
-    BufReader::new(source).read_line(&mut line)?;
+    BufReader::new(tom_host::text::reader(source)).read_line(&mut line)?;
     Ok(line)
 }
 
