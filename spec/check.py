@@ -161,12 +161,12 @@ def compare(page, heading, in_code, in_spec):
 
 
 def driver():
-    """Compares the tables of calls, inputs and outputs with the core's interface, except for the deprecated layer and test hooks."""
+    """Compares the tables of calls, inputs and outputs with the core's interface, except for test hooks."""
     core = ROOT / "tom-core/src"
-    code = "\n".join(path.read_text() for path in sorted(core.rglob("*.rs")) if core / "legacy" not in path.parents)
+    code = "\n".join(path.read_text() for path in sorted(core.rglob("*.rs")))
     blocks = "".join(re.findall(r"^impl\b[^{]* Node<.*?^}", code, re.M | re.S))
     methods = re.findall(r"((?:^ +#\[.*\n)*) +pub (?:const )?fn (\w+)", blocks, re.M)
-    calls = {name for attributes, name in methods if not re.search(r"deprecated|doc\(hidden\)|named-draws", attributes)}
+    calls = {name for attributes, name in methods if not re.search(r"doc\(hidden\)|named-draws", attributes)}
     first_column = "".join(re.findall(r"^\|[^|]*", section_of(CALLS_PAGE, "Calls"), re.M))
     compare(CALLS_PAGE, "Calls", calls, set(re.findall(r"`(\w+)`", first_column)))
     for heading, enum in NUMBERED.items():

@@ -3,11 +3,6 @@
 use crate::api::Policy;
 use crate::error::{ConfigError, TableName};
 use crate::identity::PublicKey;
-#[allow(deprecated, reason = "the path of release 0.1")]
-pub use crate::legacy::config::Config;
-#[cfg(feature = "open")]
-#[allow(deprecated, reason = "the path of release 0.1")]
-pub use crate::legacy::open::Open;
 #[cfg(feature = "open")]
 pub use crate::open::traversal::TraversalSettings;
 use crate::owner::{KeyStart, Owner};

@@ -6,9 +6,6 @@
 
 mod text;
 
-/// The name of [`DropReason`] in release 0.1. It shadows the standard trait, so prefer the new one.
-pub use DropReason as Drop;
-
 numbered! {
     /// Why an input from the network was not used. The number is part of the protocol's test surface:
     /// it never changes meaning. Unless a variant says otherwise, no state changed except its counter.

@@ -244,7 +244,6 @@ mod delivery;
 mod dispatch;
 mod egress;
 mod flow;
-mod legacy;
 mod neighbour;
 #[cfg_attr(not(feature = "open"), path = "open/stand_in.rs")]
 mod open;
@@ -259,6 +258,4 @@ mod timer;
 pub use config::Settings;
 #[doc(hidden)]
 pub use flow::{Bbr, Delivery};
-#[allow(deprecated, reason = "the path of release 0.1")]
-pub use legacy::{config::Config, input, output};
 pub use node::Node;

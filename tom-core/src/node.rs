@@ -40,9 +40,6 @@ pub struct Node<S: Storage, K: Keys = SoftKeys, C: Suite = Tom1> {
     handle: Handle,
     x: XPublic,
     config: Settings,
-    /// A copy for the deprecated `Node::config`, which returns a reference.
-    #[expect(deprecated, reason = "a type of release 0.1")]
-    pub(crate) legacy_config: crate::Config,
     now: Instant,
     clock: Clock,
     stats: Stats,
@@ -104,7 +101,6 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
             storage,
             keys,
             config,
-            legacy_config: config.into(),
             now,
             clock: Clock::default(),
             stats: Stats::default(),
@@ -150,7 +146,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         self.handle_input_with(now, input, None)
     }
 
-    /// The same for a node with ports. Without `admission` it drops their messages, as release 0.2 does.
+    /// The same for a node with ports. Without `admission` it drops their messages.
     #[doc(hidden)]
     #[cfg_attr(not(feature = "heap"), inline(always))]
     pub fn handle_input_with(

@@ -4,11 +4,6 @@
 #[doc(hidden)]
 pub use crate::clock::Unconfirmed;
 #[cfg(feature = "open")]
-#[allow(deprecated, reason = "the path of release 0.1")]
-pub use crate::legacy::open::{PeerView, Vitals};
-#[allow(deprecated, reason = "the path of release 0.1")]
-pub use crate::legacy::report::{Attempt, Attempts, PathReport, Unsettled};
-#[cfg(feature = "open")]
 pub use crate::open::accounts::{Score, VitalSigns};
 #[cfg(feature = "open")]
 pub use crate::open::presence::AnchorReport;

@@ -13,8 +13,6 @@ use crate::api::{
 use crate::crypto::Suite;
 use crate::entropy::Seed;
 use crate::identity::{Keys, PublicKey};
-#[allow(deprecated, reason = "the path of release 0.1")]
-pub use crate::legacy::tape::Owned;
 use crate::node::Node;
 use crate::storage::Storage;
 use crate::time::{Instant, Span, UnixTime};

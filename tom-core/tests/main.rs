@@ -30,7 +30,6 @@ mod hardening;
 mod hybrid;
 mod idle_nodes;
 mod introduction;
-mod legacy;
 mod link_vectors;
 mod noise_snow;
 mod noise_vectors;

@@ -106,7 +106,7 @@ impl Node {
                 let fields = (
                     message.id.0,
                     message.to.to_string(),
-                    message.state().name(),
+                    message.state.name(),
                     message.left.as_secs_f64(),
                 );
                 Python::attach(|py| make(py, "Unsettled", fields))

@@ -1,9 +1,6 @@
 //! The store's errors.
-#![expect(deprecated, reason = "`Unreadable` holds a key of release 0.1")]
 
 use core::fmt::{Debug, Display, Formatter, Result};
-
-use tom_core::output::RecordKey;
 
 /// Why a call failed. `E` is the error of the flash driver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,8 +21,6 @@ pub enum Error<E> {
         /// The required length, in bytes.
         need: usize,
     },
-    /// This record is damaged and lost. Only the deprecated `Store::next` returns this.
-    Unreadable(RecordKey),
     /// The region is not aligned to pages, or has fewer than two.
     Region,
     /// The region holds data that is not a store. Nothing was written to it.
@@ -44,7 +39,6 @@ impl<E: Debug> Display for Error<E> {
             Self::Full => "the store is full until a record is forgotten or ends",
             Self::TooLong { max } => return write!(f, "the record is longer than {max} bytes"),
             Self::ShortBuffer { need } => return write!(f, "the buffer needs {need} bytes"),
-            Self::Unreadable(_) => "a record is damaged and lost",
             Self::Region => "the region does not consist of two or more whole pages",
             Self::Foreign => "something else is in the region",
             Self::Damaged => "a part of the store is missing",

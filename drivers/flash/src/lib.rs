@@ -60,7 +60,7 @@
 //! RAM: 64 bytes plus 8 per record of capacity. A call needs less than 1 KB, and [`Store::open`] also needs
 //! the store's own size. A `Leaf` has at most 80 records: 4 sessions, 8 outgoing, 4 incoming and 64 decrypted
 //! 0-RTT messages. A node in the open network also stores prekeys, envelopes in custody, its accounts, its
-//! anchor and each anchor that it observes. The deprecated `next` skips the last three kinds.
+//! anchor and each anchor that it observes.
 //!
 //! Flash: at least two pages of 4 KB; smaller pages are combined. Each record has 40 bytes of overhead. One
 //! page is always spare, and each other page may waste up to the length of the longest record. Allow twice
@@ -84,7 +84,6 @@
 
 mod entry;
 mod error;
-mod legacy;
 mod log;
 mod medium;
 #[cfg(feature = "simulated")]

@@ -244,19 +244,10 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
 
     /// Reads the next record, by kind and then in insertion order. You may save and remove records between
     /// calls. Spec DRV-16.
-    pub fn load_next<'b>(
+    pub async fn load_next<'b>(
         &mut self,
         kept: &mut Kept,
         buf: &'b mut [u8],
-    ) -> impl Future<Output = Result<Option<Loaded<'b>>, Error<F::Error>>> {
-        self.load_next_if(kept, buf, |_| true)
-    }
-
-    pub(crate) async fn load_next_if<'b>(
-        &mut self,
-        kept: &mut Kept,
-        buf: &'b mut [u8],
-        wanted: impl Fn(RecordKey) -> bool,
     ) -> Result<Option<Loaded<'b>>, Error<F::Error>> {
         self.look().await?;
         loop {
@@ -267,7 +258,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
             let head = self.log.head(slot.at).await?;
             let old = head.place < kept.end && !ended(&head, self.now);
             // Kinds that this version does not know stay for the one that does.
-            let key = RecordKey::from_bytes(head.key).filter(|key| old && wanted(*key));
+            let key = RecordKey::from_bytes(head.key).filter(|_| old);
             let need = usize::from(head.len);
             if key.is_some() && buf.len() < need {
                 return Err(Error::ShortBuffer { need });

@@ -226,11 +226,6 @@ fn a_damaged_record_is_lost_alone_and_no_older_version_takes_its_place() {
     let (mut kept, mut buf) = (store.kept(), [0; 16]);
     let lost = at_once(store.load_next(&mut kept, &mut buf));
     assert_eq!(lost.unwrap().unwrap().err(), Some(a));
-    #[expect(deprecated, reason = "release 0.1 reports it as an error")]
-    {
-        let lost = at_once(store.next(&mut store.kept(), &mut buf));
-        assert_eq!(lost.err(), Some(Error::Unreadable(a.try_into().unwrap())));
-    }
     let record = at_once(store.load_next(&mut kept, &mut buf))
         .unwrap()
         .unwrap()

@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use proxy::{Proxy, eventually, replay};
 use tokio::time::{sleep, timeout};
+use tom::api::Event;
 use tom::{
-    Builder, Client, Event, Identity, MessageState, Outgoing, Policy, Settings, TransportConfig,
+    Builder, Client, Identity, MessageState, Outgoing, Policy, Settings, TransportConfig,
 };
 
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -59,7 +60,7 @@ async fn the_first_flight_delivers_a_message_once_however_often_it_is_replayed()
     sleep(IDLE / 2).await;
     // The dialler has heard nothing, so this is its first flight.
     let flight = proxy.path().recorded.clone();
-    let mut events = b.events();
+    let mut events = b.api_events();
     let _first = replay(&flight, b.local_addr()).await;
     let message = timeout(PATIENCE, inbox.next()).await;
     let message = message.expect("the first flight holds the message");
@@ -89,7 +90,7 @@ async fn the_first_flight_delivers_a_message_once_however_often_it_is_replayed()
 async fn a_restarted_peer_rejects_early_data_and_still_gets_hello_and_the_message() {
     let (a, b, proxy) = linked().await;
     let restarted = node(2).start().await.unwrap();
-    let (mut inbox, mut events) = (restarted.messages(), restarted.events());
+    let (mut inbox, mut events) = (restarted.messages(), restarted.api_events());
     proxy.path().listener = Some(restarted.local_addr());
     let _sending = a.submit(Outgoing::new(b.address(), "again")).await.unwrap();
     let both = async {

@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use crate::common::{Dir, Node, SOMEBODY, run, tom, wait_for};
 use serde_json::Value;
-use tom::{Client, Event, Identity, Outgoing, StoreHealth};
+use tom::api::Event;
+use tom::{Client, Identity, Outgoing, StoreHealth};
 
 fn outbox(dir: &Dir) -> Vec<Value> {
     let (code, out, err) = dir.run(&["--json", "outbox"]);
@@ -184,21 +185,27 @@ async fn a_full_disk_holds_messages_up_and_loses_none() {
     let client = start().await.unwrap();
     let to = SOMEBODY.parse().unwrap();
     client.submit(Outgoing::new(to, "before")).await.unwrap();
-    let mut events = client.events();
+    let mut events = client.api_events();
+    let mut next_of_store = async || loop {
+        let event = events.next().await.unwrap();
+        if matches!(event, Event::StoreFails | Event::StoreWorks) {
+            return event;
+        }
+    };
     disk.fill();
     let submit = |n: u8| {
         let client = client.clone();
         tokio::spawn(async move { client.submit(Outgoing::new(to, vec![n; 50_000])).await })
     };
     let sent: Vec<_> = (0..30).map(submit).collect();
-    assert_eq!(events.next().await, Some(Event::StoreFails));
+    assert_eq!(next_of_store().await, Event::StoreFails);
     assert_eq!(client.report().await.unwrap().store, StoreHealth::Fails);
     // Tried again every few seconds, told once.
-    let more = tokio::time::timeout(Duration::from_secs(11), events.next()).await;
+    let more = tokio::time::timeout(Duration::from_secs(11), next_of_store()).await;
     assert!(more.is_err(), "{more:?}");
     assert!(!sent.iter().all(tokio::task::JoinHandle::is_finished));
     disk.make_room();
-    assert_eq!(events.next().await, Some(Event::StoreWorks));
+    assert_eq!(next_of_store().await, Event::StoreWorks);
     for sent in sent {
         sent.await.unwrap().unwrap();
     }

@@ -64,8 +64,6 @@ pub mod endpoint;
 #[cfg(feature = "node")]
 mod error;
 #[cfg(feature = "node")]
-mod legacy;
-#[cfg(feature = "node")]
 mod options;
 pub mod socket;
 
@@ -76,9 +74,6 @@ pub use driver::Driver;
 pub use endpoint::Endpoint;
 #[cfg(feature = "node")]
 pub use error::Error;
-#[cfg(feature = "node")]
-#[allow(deprecated, reason = "the path of release 0.1")]
-pub use legacy::Settings;
 #[cfg(feature = "node")]
 pub use options::Options;
 pub use socket::Socket;

@@ -8,7 +8,6 @@
 //! traversal and anchors.
 
 mod entry;
-mod legacy;
 mod recorder;
 mod ring;
 #[cfg(feature = "transcripts")]

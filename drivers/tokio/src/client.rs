@@ -22,7 +22,7 @@ use tom_engine::{Invite, Peer, Port};
 
 use crate::builder::Builder;
 use crate::error::Error;
-use crate::event::{ApiEvents, Broadcast, Broadcasts, Events};
+use crate::event::{ApiEvents, Broadcast, Broadcasts};
 use crate::message::{Inbox, Messages};
 use crate::pump::{Command, Pump, SendRequest, Shortcut};
 use crate::sending::{Delivery, Sending};
@@ -253,15 +253,6 @@ impl Client {
     }
 
     /// Returns a stream of the node's events from now on. Each stream gets every event.
-    #[must_use]
-    pub fn events(&self) -> Events {
-        Events {
-            all: self.api_events(),
-        }
-    }
-
-    /// Like [`Client::events`], but in the vocabulary that all languages share. This stream also has the events about
-    /// files, groups and peers that cannot be linked.
     #[must_use]
     pub fn api_events(&self) -> ApiEvents {
         ApiEvents(subscribe(&self.inner.events))

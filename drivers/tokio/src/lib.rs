@@ -28,7 +28,6 @@
 // | `media` | what links run over: QUIC, Noise, or both |
 // | `proxy` | the address of a SOCKS proxy |
 // | `flavour` | what a build for routers leaves out |
-// | `legacy` | the first release's closed types, as a layer over their successors |
 // | `tape` | the flight recorder |
 // | `local_api` | the server of the local API, and the lines of its client |
 // | `conversation` | the model behind `tom chat` and `tom ui` |
@@ -49,7 +48,6 @@ mod event;
 pub mod flavour;
 #[doc(hidden)]
 pub mod folder;
-mod legacy;
 #[cfg(feature = "local-api")]
 #[doc(hidden)]
 pub mod local_api;
@@ -78,8 +76,7 @@ pub use bootstrap::Cache;
 pub use builder::{Builder, Connectivity};
 pub use client::{Attachment, Client, Incoming, Outgoing, Service, Stream};
 pub use error::Error;
-pub use event::{ApiEvents, Broadcast, Broadcasts, Event, Events};
-pub use legacy::*;
+pub use event::{ApiEvents, Broadcast, Broadcasts};
 pub use media::{LinkTransport, TcpFallback, TransportKind};
 pub use message::{Held, Message, Messages, Relay};
 pub use proxy::Proxy;

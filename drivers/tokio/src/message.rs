@@ -21,7 +21,6 @@ use tom_engine::api::request::Read;
 use tom_engine::sorted::LargeMap;
 use tom_host::clock;
 
-use crate::Hop;
 use crate::error::Error;
 use crate::lock::lock;
 use crate::pump::Command;
@@ -50,12 +49,10 @@ pub struct Message {
     pub class: Class,
     /// The neighbour that handed the message over: the sender itself, or a relay.
     pub neighbour: PublicKey,
-    /// The relays that the message crossed, in order, if the sender asked for a trace. The relays' claims are not
-    /// verified.
-    pub declared: Vec<Hop>,
     /// Whether the application already has a message that the same sender wrote later. The node holds later messages
     /// back for five seconds while an earlier one is missing.
     pub late: bool,
+    relays: Vec<Relay>,
     /// `ends` on the monotonic clock, since this machine's wall clock may be wrong.
     expiry: tom_core::time::Instant,
     commands: mpsc::WeakSender<Command>,
@@ -74,8 +71,8 @@ pub struct Relay {
 impl Message {
     pub(crate) fn new(message: tom_engine::Message, commands: mpsc::WeakSender<Command>) -> Self {
         let time = |unix: UnixTime| UNIX_EPOCH + Duration::from_secs(unix.as_secs());
-        let hop = |entry: &TraceEntry| Hop {
-            relay: entry.handle,
+        let relay = |entry: &TraceEntry| Relay {
+            handle: entry.handle,
             held: Duration::from_millis(entry.ms.into()),
         };
         Self {
@@ -89,19 +86,17 @@ impl Message {
             protection: message.protection,
             class: message.class,
             neighbour: message.neighbour,
-            declared: message.relays.iter().map(hop).collect(),
             late: message.late,
+            relays: message.relays.iter().map(relay).collect(),
             expiry: message.expiry,
             commands,
         }
     }
 
-    /// The [declared](Self::declared) path: the relays that the message crossed, in order.
+    /// The relays that the message crossed, in order, if the sender asked for a trace. The relays' claims are not
+    /// verified.
     pub fn relays(&self) -> impl Iterator<Item = Relay> + '_ {
-        self.declared.iter().map(|hop| Relay {
-            handle: hop.relay,
-            held: hop.held,
-        })
+        self.relays.iter().copied()
     }
 
     /// The payload as text. Invalid UTF-8 becomes U+FFFD.

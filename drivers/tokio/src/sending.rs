@@ -1,8 +1,4 @@
 //! The progress of an outgoing message.
-#![expect(
-    deprecated,
-    reason = "the field `state` was released with the closed type"
-)]
 
 use std::future::poll_fn;
 use std::time::Duration;
@@ -20,7 +16,7 @@ pub struct Delivery {
     /// The message's id.
     pub id: MessageId,
     /// The furthest state that the message has reached.
-    pub state: crate::State,
+    pub state: MessageState,
     /// How many other nodes have shown that they hold the message for its recipient. This does not prove delivery.
     pub holders: u8,
     /// The time since the message was submitted.
@@ -28,17 +24,16 @@ pub struct Delivery {
 }
 
 impl Delivery {
-    /// The furthest state that the message has reached. Unlike the field's type, this one can gain states in later
-    /// releases.
+    /// The furthest state that the message has reached.
     #[must_use]
     pub fn state(&self) -> MessageState {
-        self.state.into()
+        self.state
     }
 
     /// Whether the recipient has proven that it has the message.
     #[must_use]
     pub fn is_delivered(&self) -> bool {
-        matches!(self.state(), MessageState::Delivered | MessageState::Read)
+        matches!(self.state, MessageState::Delivered | MessageState::Read)
     }
 }
 
@@ -62,7 +57,7 @@ impl Sending {
         let Progress { state, holders, .. } = self.progress.get();
         Delivery {
             id: self.id,
-            state: state.into(),
+            state,
             holders,
             took: self.since.elapsed(),
         }

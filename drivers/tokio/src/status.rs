@@ -53,7 +53,7 @@ pub struct Report {
     /// Whether the node found at its start that its store was copied or restored from a backup. Make sure that no node
     /// runs on the other copy.
     pub copied: bool,
-    /// The neighbour that reported a second node with this identity: [`Event::Twin`](crate::Event::Twin).
+    /// The neighbour that reported a second node with this identity: [`Event::Twin`](crate::api::Event::Twin).
     pub twin: Option<PublicKey>,
     /// How many seconds this machine's clock is ahead of the neighbours' (negative: behind), or 0 if they agree.
     pub clock_ahead: i64,
@@ -105,8 +105,7 @@ pub struct Waiting {
     /// The recipient.
     pub to: PublicKey,
     /// The furthest state that the message has reached.
-    #[expect(deprecated, reason = "released with this type")]
-    pub state: crate::State,
+    pub state: MessageState,
     /// The time since the node accepted the message, counted across restarts.
     pub age: Duration,
     /// The time until the message expires.
@@ -118,19 +117,12 @@ pub struct Waiting {
 }
 
 impl Waiting {
-    /// The furthest state that the message has reached. Unlike the field's type, this one can gain states in later
-    /// releases.
-    #[must_use]
-    pub fn state(&self) -> MessageState {
-        self.state.into()
-    }
-
     pub(crate) fn all(engine: &mut Engine<Identity>) -> Vec<Self> {
         let now = engine.time();
         let show = |message: UnsettledMessage| Self {
             id: message.id,
             to: message.to,
-            state: message.state.into(),
+            state: message.state,
             age: Duration::from_millis(message.age.as_millis()),
             left: Duration::from_secs(message.end.as_secs().saturating_sub(now.as_secs())),
             len: message.len,

@@ -5,11 +5,12 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use futures_util::FutureExt;
+use tom_tokio::api::Event;
 use tom_tokio::{Client, Identity, MessageState, Outgoing, Peer};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-// Released programs may take these across `catch_unwind`.
+// Programs may take these across `catch_unwind`.
 const _: () = {
     const fn is_unwind_safe<T: std::panic::UnwindSafe + std::panic::RefUnwindSafe>() {}
     is_unwind_safe::<(
@@ -75,7 +76,7 @@ async fn two_clients_exchange_over_a_relay() {
     );
     linked(&relay, 2).await;
     let (mut at_a, mut at_b) = (a.messages(), b.messages());
-    let mut events = a.events();
+    let mut events = a.api_events();
     let mut sending = a.submit(Outgoing::new(b.address(), "there")).await.unwrap();
     let message = at_b.next().await.unwrap();
     assert_eq!(
@@ -88,11 +89,8 @@ async fn two_clients_exchange_over_a_relay() {
         MessageState::Delivered
     );
     message.read().await.unwrap();
-    let read = tom_tokio::Event::Message {
-        id: sending.id(),
-        state: MessageState::Read.into(),
-    };
-    while events.next().await.unwrap() != read {}
+    let read = (sending.id(), MessageState::Read);
+    while !matches!(events.next().await.unwrap(), Event::Message { id, state, .. } if (id, state.0) == read) {}
     let (back, message) = tokio::join!(b.send(a.address(), "and back"), at_a.next());
     assert!(back.unwrap().is_delivered());
     assert_eq!(message.unwrap().text(), "and back");

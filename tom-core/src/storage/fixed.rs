@@ -91,11 +91,6 @@ macro_rules! each_capacity {
 macro_rules! implement {
     ($($n:ident),*) => {
         impl<$(const $n: usize),*> Fixed<$($n),*> {
-            /// See [`Self::CAPACITIES`].
-            #[deprecated = "use `CAPACITIES`"]
-            #[allow(deprecated, reason = "a constant of release 0.1")]
-            pub const LIMITS: super::Limits = super::Limits::of(Self::CAPACITIES);
-
             /// The capacities of these tables.
             pub const CAPACITIES: Capacities = Capacities {
                 links: LINKS as u32,

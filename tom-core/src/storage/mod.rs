@@ -118,8 +118,6 @@ mod limits;
 #[cfg(test)]
 mod tests;
 
-#[allow(deprecated, reason = "the path of release 0.1")]
-pub use crate::legacy::{report::TableUse, storage::Limits};
 pub use crate::report::TableUsage;
 pub use fixed::{Fixed, Leaf, RelayMcu, Sensor};
 #[cfg(feature = "heap")]
@@ -200,23 +198,6 @@ pub trait Storage: sealed::Sealed {
     /// The current and peak use of each table.
     #[doc(hidden)]
     fn table_usage(&self) -> [TableUsage; 15];
-
-    /// See [`Self::capacities`].
-    #[deprecated = "use `capacities`"]
-    #[expect(deprecated, reason = "a signature of release 0.1")]
-    fn limits(&self) -> Limits {
-        self.capacities().into()
-    }
-    /// See [`Node::table_usage`](crate::Node::table_usage).
-    #[deprecated = "use `Node::table_usage`"]
-    #[expect(deprecated, reason = "a signature of release 0.1")]
-    fn usage(&self) -> heapless::Vec<TableUse, 15> {
-        self.table_usage()
-            .into_iter()
-            .take(15)
-            .map(Into::into)
-            .collect()
-    }
 }
 
 impl<S: Storage> sealed::Sealed for &mut S {}

@@ -180,17 +180,6 @@ impl FromStr for Hex {
     }
 }
 
-impl Id {
-    /// Pads this id with zeros. The core finds an outgoing message by the result, which equals no id that it reports.
-    #[deprecated(note = "compare ids as `Id`, and give them to requests")]
-    #[must_use]
-    pub fn message_id(self) -> MessageId {
-        let mut bytes = [0; 16];
-        bytes[..8].copy_from_slice(&self.0.0);
-        MessageId(bytes)
-    }
-}
-
 impl From<MessageId> for Id {
     fn from(id: MessageId) -> Self {
         Self(id.reference())

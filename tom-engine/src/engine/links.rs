@@ -234,12 +234,6 @@ impl<K: Keys> Engine<K> {
 
     /// Takes an input from a radio [mesh](tom_core::radio). Poll after each call: the mesh's links get
     /// [`Output::Transmit`](crate::Output::Transmit) and [`Output::Close`](crate::Output::Close) like any other.
-    #[deprecated(note = "use `attach`, with `Carrier::bus` for a shared medium")]
-    pub fn mesh_input(&mut self, now: Instant, input: Input<'_>) {
-        self.radio_input(now, input);
-    }
-
-    /// The same, for this project's own drivers of radios.
     #[doc(hidden)]
     pub fn radio_input(&mut self, now: Instant, input: Input<'_>) {
         self.start(now);

@@ -16,9 +16,3 @@ pub use stream::StreamError;
 // This project's drivers run it over TCP and WebSocket.
 #[doc(hidden)]
 pub use stream::NoiseStream;
-
-/// The Noise link of one connection. An error from any method ends the connection.
-#[deprecated(
-    note = "use `Engine::attach` with `Carrier::bytes`, which also repairs, paces and reconnects"
-)]
-pub type StreamLink<K> = NoiseStream<K>;

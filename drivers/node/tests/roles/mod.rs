@@ -5,7 +5,8 @@ mod privacy;
 
 use std::time::Duration;
 
-use tom::{Address, AnchorReport, Builder, Client, Error, Event, Peer, Refusal, Role};
+use tom::api::Event;
+use tom::{Address, AnchorReport, Builder, Client, Error, Peer, Refusal, Role};
 
 use crate::common::Dir;
 
@@ -50,7 +51,7 @@ async fn join(dir: &Dir, home: &Client) -> Client {
 
 /// Sets an anchor and returns its version. On a busy machine the observer may miss the first question.
 async fn set(owner: &Client, state: [u8; 32]) -> u32 {
-    let mut events = owner.events();
+    let mut events = owner.api_events();
     let returned = owner.set_anchor(state).await;
     assert!(
         matches!(returned, Ok(_) | Err(Error::NoObserver)),
@@ -58,7 +59,7 @@ async fn set(owner: &Client, state: [u8; 32]) -> u32 {
     );
     loop {
         let event = tokio::time::timeout(PATIENCE, events.next()).await.unwrap();
-        if let Event::AnchorSet { version } = event.unwrap() {
+        if let Event::AnchorSet { version, .. } = event.unwrap() {
             assert_eq!(returned.unwrap_or(version), version);
             return version;
         }
@@ -80,10 +81,10 @@ async fn joining_gives_both_ends_a_role_and_a_standing() {
     let dirs = ["seed", "newcomer"].map(Dir::new);
     let seed = start(durable(&dirs[0])).await;
     assert_eq!(seed.score().await.unwrap().standing, None);
-    let mut events = seed.events();
+    let mut events = seed.api_events();
     let newcomer = join(&dirs[1], &seed).await;
     until("work for the seed", async || {
-        matches!(events.next().await, Some(Event::Role { role }) if role >= Role::Observer)
+        matches!(events.next().await, Some(Event::Role { role, .. }) if role.0 >= Role::Observer)
     })
     .await;
     assert!(seed.role().await.unwrap() >= Role::Observer);

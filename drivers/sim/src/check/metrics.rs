@@ -173,7 +173,7 @@ impl Checks {
             }
             Metric::ProvenRate => successes(|told| told.proven.is_some()),
             Metric::UnprovenRate => of(|told| told.delivered.is_some() && told.proven.is_none()),
-            Metric::ExpiredRate => of(|told| MessageState::Expired == told.state.into()),
+            Metric::ExpiredRate => of(|told| told.state == MessageState::Expired),
             Metric::LatencyP50 => rank(0.5, latency),
             Metric::LatencyP99 => rank(0.99, latency),
             Metric::LatencyP999 => rank(0.999, latency),

@@ -1,5 +1,4 @@
 //! The ground truth about every message, and what nodes reported about it.
-#![expect(deprecated, reason = "released with a field of type `State`")]
 
 mod restarts;
 mod way;
@@ -32,7 +31,7 @@ pub struct Told {
     /// When the message expires.
     pub ends: Time,
     /// The last state reported to the sender.
-    pub state: tom_core::output::State,
+    pub state: MessageState,
     /// When the recipient's application first received the message.
     pub delivered: Option<Time>,
     /// Whether the message arrived over a direct link.
@@ -86,7 +85,7 @@ impl Told {
             traffic: 0,
             accepted: Time::ZERO,
             ends: Time::NEVER,
-            state: tom_core::output::State::Pending,
+            state: MessageState::Pending,
             delivered: None,
             direct: false,
             way: way::Way::NONE,
@@ -328,7 +327,7 @@ impl Truth {
         let Some(told) = self.get_mut(number) else {
             return Ok(());
         };
-        told.state = state.into();
+        told.state = state;
         match state {
             MessageState::Delivered | MessageState::Read => {
                 let first = told.proven.is_none();

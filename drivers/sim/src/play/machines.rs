@@ -156,7 +156,7 @@ pub(super) fn setup_of(run: &Run, profile: &Profile) -> Setup {
     let is_native = matches!(profile.size, Size::Server | Size::Desktop | Size::Phone);
     if !is_native || !scenario.runs_native_nodes() {
         // Such a size names the core's tables, and a full outbox refuses.
-        setup.capacities = size::limits(profile.size).into();
+        setup.capacities = size::limits(profile.size);
         setup.config.spool = None;
         return setup;
     }

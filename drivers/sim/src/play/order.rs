@@ -49,7 +49,7 @@ fn is_order_known(scene: &Scene<'_>, told: &Told, overtaken: Time) -> bool {
         from, to, accepted, ..
     } = *told;
     // The later ones do not name a message that their sender no longer has.
-    let is_given_up = MessageState::from(told.state) == MessageState::Expired
+    let is_given_up = told.state == MessageState::Expired
         || scene.doors.recalled.contains(&told.number)
         || scene.has_lost_record_of(from, accepted)
         || scene.was_of(from, Kind::WithoutStore, accepted)

@@ -302,7 +302,7 @@ fn messages(film: &Film, mut mentioned: BTreeSet<u32>) -> Messages {
         messages.class.push(told.traffic);
         messages.at.push(micros(told.accepted));
         messages.ends.push(micros(told.ends.min(film.end)));
-        messages.state.push(words::state(told.state.into()));
+        messages.state.push(words::state(told.state));
         messages.fate.push(words::fate(told.fate(film.end)));
         messages.delivered.push(moment(told.delivered));
         messages.proven.push(moment(told.proven));
@@ -379,7 +379,7 @@ fn coded(fact: &Fact) -> (u8, u32, u32, u32, &[Seen]) {
         Fact::Resealed { number, .. } => (3, *number, 0, 0, &[]),
         Fact::Delivered { number, over } => (4, *number, *over, 0, &[]),
         Fact::Told { number, state } => {
-            (5, *number, u32::from(words::state((*state).into())), 0, &[])
+            (5, *number, u32::from(words::state(*state)), 0, &[])
         }
         Fact::Dropped(reason) => {
             let all = tom_core::error::DropReason::ALL;

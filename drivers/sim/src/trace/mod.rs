@@ -1,10 +1,10 @@
 //! A bounded ring buffer of what happened in a run.
-#![expect(deprecated, reason = "released with a field of type `State`")]
 
 mod story;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use tom_core::api::MessageState;
 use tom_core::error::DropReason;
 use tom_core::wire::{Body, Envelope, Frame, Frames, Reference, message_id};
 
@@ -63,7 +63,7 @@ pub enum Fact {
         /// The message's number.
         number: u32,
         /// The state.
-        state: tom_core::output::State,
+        state: MessageState,
     },
     /// A node dropped the preceding input.
     Dropped(DropReason),

@@ -293,7 +293,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let mut entropy = [0; 32];
         Stream::new(self.seed, &format!("node {node} start {}", member.starts)).fill(&mut entropy);
         let local = member.local(now);
-        let storage = Heap::on_demand(size::limits(profile.size).into());
+        let storage = Heap::on_demand(size::limits(profile.size));
         let core = Node::build(
             storage,
             member.keys.clone(),

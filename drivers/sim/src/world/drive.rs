@@ -282,7 +282,6 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             {
                 self.served.note_proven(told);
             }
-            let state = state.into();
             self.note(node, Fact::Told { number, state });
         }
     }

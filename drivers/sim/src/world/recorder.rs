@@ -1,17 +1,13 @@
 //! Records a node's inputs and hashes its outputs. A core outside the simulator must give the same
 //! outputs.
-#![expect(deprecated, reason = "released with `Config` and `Owned`")]
 
 use std::hash::Hasher;
 
 use siphasher::sip::SipHasher13;
-use tom_core::api;
-use tom_core::config::{NetworkSettings, Settings, TraversalSettings};
-use tom_core::output::Output;
 use tom_core::storage::Storage;
-use tom_core::tape::{Owned, OwnedInput};
+use tom_core::tape::OwnedInput;
 use tom_core::time::Instant;
-use tom_core::{Config, Node};
+use tom_core::{Node, Settings, api};
 
 use crate::suite::SimSuite;
 
@@ -19,7 +15,7 @@ use crate::suite::SimSuite;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Done {
     /// The core was given an input.
-    Input(Instant, Owned),
+    Input(Instant, OwnedInput),
     /// The core was polled for an output.
     Poll,
 }
@@ -30,13 +26,9 @@ pub struct Recorder {
     /// The node.
     pub node: u32,
     /// The settings, seed and time with which the core was built.
-    pub born: Option<(Config, [u8; 32], Instant)>,
+    pub born: Option<(Settings, [u8; 32], Instant)>,
     /// What was done to the core, in order.
     pub done: Vec<Done>,
-    traversal: Option<TraversalSettings>,
-    open: Option<NetworkSettings>,
-    /// The inputs that [`Done`] cannot hold, each with the index in `done` that it precedes.
-    newer: Vec<(usize, Instant, OwnedInput)>,
     outputs: Outputs,
 }
 
@@ -51,12 +43,7 @@ impl Outputs {
     fn put(&mut self, output: Option<&api::Output<'_>>) {
         if let Some(output) = output {
             self.count += 1;
-            // The hash covers the `Debug` text of the released type, if that has the output.
-            let text = match Output::try_from(output.clone()) {
-                Ok(released) => format!("{released:?}"),
-                Err(_) => format!("{output:?}"),
-            };
-            self.hasher.write(text.as_bytes());
+            self.hasher.write(format!("{output:?}").as_bytes());
         }
         self.hasher.write_u8(0xff);
     }
@@ -74,27 +61,20 @@ impl Recorder {
             node,
             born: None,
             done: Vec::new(),
-            traversal: None,
-            open: None,
-            newer: Vec::new(),
             outputs: Outputs::default(),
         }
     }
 
     pub(super) fn restart(&mut self, settings: Settings, seed: [u8; 32], now: Instant) {
         *self = Self::new(self.node);
-        self.born = Some((settings.into(), seed, now));
-        (self.traversal, self.open) = (settings.traversal, settings.open);
+        self.born = Some((settings, seed, now));
     }
 
     pub(super) fn input(&mut self, node: u32, now: Instant, input: &api::Input<'_>) {
         if node == self.node
             && let Some(input) = OwnedInput::of(input)
         {
-            match Owned::try_from(input.clone()) {
-                Ok(owned) => self.done.push(Done::Input(now, owned)),
-                Err(_) => self.newer.push((self.done.len(), now, input)),
-            }
+            self.done.push(Done::Input(now, input));
         }
     }
 
@@ -120,23 +100,16 @@ impl Recorder {
         storage: S,
         keys: C::Keys,
     ) -> Result<(u64, u64), &'static str> {
-        let (config, seed, at) = self.born.ok_or("nothing was recorded")?;
+        let (settings, seed, at) = self.born.ok_or("nothing was recorded")?;
         let seed = tom_core::entropy::Seed::new(seed);
-        let settings = Settings::from(config)
-            .traversal(self.traversal)
-            .open(self.open);
         let mut core: Node<S, C::Keys, C> = Node::build(storage, keys, settings, seed, at)
             .map_err(|_| "no core can be built of these capacities")?;
         let mut buf = vec![0; core.max_output()];
         let mut outputs = Outputs::default();
-        let mut newer = self.newer.iter().peekable();
-        for (index, done) in self.done.iter().enumerate() {
-            while let Some((_, now, input)) = newer.next_if(|(before, ..)| *before == index) {
-                input.feed(&mut core, *now);
-            }
+        for done in &self.done {
             match done {
-                Done::Input(now, owned) => {
-                    owned.feed(&mut core, *now);
+                Done::Input(now, input) => {
+                    input.feed(&mut core, *now);
                 }
                 Done::Poll => {
                     let output = core

@@ -1,12 +1,11 @@
 //! Named capacities, and the settings that go with them.
-#![expect(deprecated, reason = "released with `Limits` and `Config`")]
 
 use tom_core::config::{CARRIED_BY_ALL, MAX_ENVELOPE, NetworkSettings, Profile};
 use tom_core::entropy::Seed;
 use tom_core::identity::SoftKeys;
-use tom_core::storage::{Heap, Limits};
+use tom_core::storage::{Capacities, Heap, RelayMcu};
 use tom_core::time::{Instant, Span};
-use tom_core::{Config, Node, Settings};
+use tom_core::{Node, Settings};
 
 use crate::scenario::model::{self, Size};
 
@@ -15,44 +14,16 @@ const MOST_NEIGHBOURS: u8 = 112;
 
 /// The tables of a named size. Spec MEM-9.
 #[must_use]
-pub const fn limits(size: Size) -> Limits {
+pub const fn limits(size: Size) -> Capacities {
     match size {
-        Size::Server => Limits::server(),
-        Size::Desktop => Limits::desktop(),
-        Size::Phone => Limits::phone(),
-        Size::Mcu => mcu(),
-        Size::SimFull => Limits::sim_full(),
-        Size::SimLight => Limits::sim_light(),
-        Size::Starved => Limits::minimum(),
+        Size::Server => Capacities::server(),
+        Size::Desktop => Capacities::desktop(),
+        Size::Phone => Capacities::phone(),
+        Size::Mcu => RelayMcu::CAPACITIES,
+        Size::SimFull => Capacities::sim_full(),
+        Size::SimLight => Capacities::sim_light(),
+        Size::Starved => Capacities::minimum(),
     }
-}
-
-/// The tables of `relay-mcu`, on the heap.
-const fn mcu() -> Limits {
-    Limits {
-        links: 8,
-        contacts: 32,
-        sessions: 16,
-        pending: 8,
-        outbox: 16,
-        proofs: 48,
-        inbox: 16,
-        opened: 64,
-        delivered: 64,
-        forwards: 8,
-        returns: 256,
-        routes: 64,
-        asks: 8,
-        jobs: 192,
-        blocks: 60,
-        scratch: CARRIED_BY_ALL,
-    }
-}
-
-/// The settings of a node of this profile, in an open network or not.
-#[must_use]
-pub fn config(profile: &model::Profile, open: Option<model::Open>) -> Config {
-    settings(profile, open).into()
 }
 
 /// Whether it carries only the envelopes that every node must.
@@ -60,6 +31,7 @@ pub(super) const fn is_small(size: Size) -> bool {
     limits(size).scratch == CARRIED_BY_ALL
 }
 
+/// The settings of a node of this profile, in an open network or not.
 pub(crate) fn settings(profile: &model::Profile, open: Option<model::Open>) -> Settings {
     let small = is_small(profile.size);
     Settings::default()
@@ -96,7 +68,7 @@ pub(crate) fn settings(profile: &model::Profile, open: Option<model::Open>) -> S
 
 /// The longest payload that a node of this profile accepts, in bytes.
 pub(crate) fn max_payload(profile: &model::Profile) -> usize {
-    let heap = Heap::on_demand(tom_core::storage::Capacities::from(limits(profile.size)));
+    let heap = Heap::on_demand(limits(profile.size));
     let keys = SoftKeys::from_seed([1; 32]);
     let seed = Seed::new([1; 32]);
     let node: Result<Node<Heap, SoftKeys>, _> =

@@ -145,10 +145,10 @@ fn a_tape_gives_the_same_through_the_world_and_through_a_plain_core() {
         let (count, hash) = recorder.outputs();
         assert!(count > 50, "{count} outputs");
         let lazily = SuiteKind::Real
-            .choose(|| recorder.play::<_, Chosen>(Stored::on_demand(limits.into()), keys.clone()));
+            .choose(|| recorder.play::<_, Chosen>(Stored::on_demand(limits), keys.clone()));
         assert_eq!(lazily, Ok((count, hash)));
         let at_once = SuiteKind::Real
-            .choose(|| recorder.play::<_, Chosen>(Stored::with_capacities(limits.into()), keys));
+            .choose(|| recorder.play::<_, Chosen>(Stored::with_capacities(limits), keys));
         assert_eq!(at_once, Ok((count, hash)));
     }
 }

@@ -146,7 +146,7 @@ fn a_recorded_search_replays_on_a_plain_core() {
     let mut world = setup.build().unwrap();
     assert!(direct_by(&mut world, 20_000));
     let recorder = world.recorder.unwrap();
-    let storage = Heap::on_demand(size::limits(Size::SimFull).into());
+    let storage = Heap::on_demand(size::limits(Size::SimFull));
     let played = recorder.play::<_, Chosen>(storage, world.members[2].keys.clone());
     assert_eq!(played, Ok(recorder.outputs()));
 }

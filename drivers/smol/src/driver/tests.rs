@@ -186,7 +186,7 @@ impl<'a> Stage<'a> {
 
     /// Does from outside what the step says; gives the input that has to become of it.
     fn act(&mut self, step: &Step) -> OwnedInput {
-        match &step.to_input() {
+        match &step.input {
             OwnedInput::Up { dialed, .. } => return self.link(*dialed),
             OwnedInput::Datagram(_, bytes) => {
                 let link = self.neighbour.link.unwrap();
@@ -204,7 +204,7 @@ impl<'a> Stage<'a> {
             _ => {}
         }
         self.go_on();
-        step.to_input().clone()
+        step.input.clone()
     }
 
     fn came(&mut self) -> Came {
@@ -233,7 +233,7 @@ fn play(story: &Story) {
         stage.driver.engine.core().name_draws(step.draws.clone());
         alone.node.name_draws(step.draws.clone());
         // Both are woken when they want to be.
-        if step.to_input() != OwnedInput::Tick {
+        if step.input != OwnedInput::Tick {
             alone.play(step.now, &stage.act(step));
         }
         let (driver, alone) = (stage.came(), std::mem::take(&mut alone.came));
@@ -245,7 +245,7 @@ fn play(story: &Story) {
 /// Long frames do not fit this driver's packets, and its links say a word of their own after 25 s.
 fn fits(story: &Story) -> bool {
     story.steps.iter().all(|step| {
-        let len = match &step.to_input() {
+        let len = match &step.input {
             OwnedInput::Datagram(_, bytes) => bytes.len(),
             OwnedInput::Send { payload, .. } => payload.len(),
             _ => 0,

@@ -43,16 +43,7 @@ impl Story {
 pub struct Step {
     pub now: Instant,
     pub draws: Named,
-    #[expect(deprecated, reason = "a field of release 0.1")]
-    pub input: tom_core::tape::Owned,
-}
-
-impl Step {
-    /// The input as the engine's current type.
-    #[must_use]
-    pub fn to_input(&self) -> OwnedInput {
-        self.input.clone().into()
-    }
+    pub input: OwnedInput,
 }
 
 #[derive(Deserialize)]
@@ -144,12 +135,12 @@ fn story(name: String, text: &str) -> Option<(Story, PublicKey)> {
         Some(Step {
             now: Instant::from_millis(line.now),
             draws: draws(&line.entropy)?,
-            input: input(line.input)?.try_into().ok()?,
+            input: input(line.input)?,
         })
     });
     let steps: Vec<Step> = steps.collect::<Option<_>>()?;
     let mut peers = steps.iter().filter_map(|step| {
-        if let OwnedInput::Up { peer, .. } = step.to_input() {
+        if let OwnedInput::Up { peer, .. } = step.input {
             Some(peer)
         } else {
             None

@@ -13,7 +13,7 @@ const RETRY: Duration = Duration::from_millis(250);
 
 impl Client {
     /// The work that the open network has recently given this node. No setting chooses it.
-    /// [`Event::Role`](crate::Event::Role) reports each change.
+    /// [`Event::Role`](crate::api::Event::Role) reports each change.
     ///
     /// # Errors
     /// The node was shut down.
@@ -46,7 +46,7 @@ impl Client {
     ///
     /// # Errors
     /// With [`Error::NoObserver`] the node goes on trying while it runs, and reports
-    /// [`Event::AnchorSet`](crate::Event::AnchorSet). The call also fails outside the open network, during another
+    /// [`Event::AnchorSet`](crate::api::Event::AnchorSet). The call also fails outside the open network, during another
     /// change or eight readings, and after shutdown.
     pub async fn set_anchor(&self, state: [u8; 32]) -> Result<u32, Error> {
         let request = SetAnchor::new(Hex(state.into())).unconfirmed(true);

@@ -198,7 +198,7 @@ impl Stage {
 
     /// Performs the step from outside and returns the input that it must cause.
     async fn act(&mut self, step: &Step) -> OwnedInput {
-        match &step.to_input() {
+        match &step.input {
             OwnedInput::Up { dialed, .. } => return self.link(*dialed).await,
             OwnedInput::Datagram(_, bytes) => {
                 let sent = self.transport.send(self.link.unwrap(), bytes);
@@ -227,7 +227,7 @@ impl Stage {
             },
             _ => {}
         }
-        step.to_input()
+        step.input.clone()
     }
 }
 
@@ -245,7 +245,7 @@ async fn play(story: &Story) {
             stage.compare(&mut alone.came, &story.name).await;
         }
         set(step.now);
-        if step.to_input() != OwnedInput::Tick {
+        if step.input != OwnedInput::Tick {
             alone.play(step.now, &stage.act(step).await);
             let what = format!("{}, {step:?}", story.name);
             stage.compare(&mut alone.came, &what).await;
@@ -256,7 +256,7 @@ async fn play(story: &Story) {
 
 /// Streams may overtake datagrams.
 fn fits(story: &Story) -> bool {
-    story.steps.iter().all(|step| match &step.to_input() {
+    story.steps.iter().all(|step| match &step.input {
         OwnedInput::Datagram(_, bytes) => bytes.len() <= 1_000,
         OwnedInput::Send { payload, .. } => payload.len() <= 1_000,
         _ => true,

@@ -70,7 +70,7 @@ pub(super) const READ: Probe = Probe::State {
     },
     holds: |scene, watch| {
         let state = read_message(scene, &watch.request)?.state;
-        Some(MessageState::from(state) == MessageState::Read)
+        Some(state == MessageState::Read)
     },
 };
 

@@ -143,7 +143,7 @@ fn to_json(messages: &[Waiting]) -> Value {
         json!({
             "id": Id::from(message.id),
             "to": message.to.to_string(),
-            "state": message.state().name(),
+            "state": message.state.name(),
             "age_s": message.age.as_secs(),
             "left_s": message.left.as_secs(),
             "bytes": message.len,
