@@ -29,7 +29,6 @@ NOT_FOR_USERS = {
     "tom-engine": {"driver-check", "router-bus"},
     "tom-flash": {"simulated"},
     "tom-host": {"paused"},
-    "tom-sim": {"without-tools"},
     "tom-tape": {"transcripts"},
 }
 CODE_BLOCK = re.compile(r"^ *```.*?^ *```", re.DOTALL | re.MULTILINE)

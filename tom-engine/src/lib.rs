@@ -139,7 +139,7 @@ pub use api::port::Port;
 pub use base::Recorder;
 pub use carrier::{Carrier, CarrierError, CarrierId};
 pub use engine::{Acceptance, Config, Engine, Manner, Setup, TransportConfig};
-pub use invite::{Invite, InviteError, ParsePeerError, Peer, PeerError};
+pub use invite::{Invite, InviteError, ParsePeerError, Peer};
 pub use join::{Contacts, JoinConfig};
 pub use links::{Link, LinkEvent, Tamperer, TcpFallback, TransportKind};
 pub use output::{

@@ -8,9 +8,7 @@ use std::time::Duration;
 use proxy::{Proxy, eventually, replay};
 use tokio::time::{sleep, timeout};
 use tom::api::Event;
-use tom::{
-    Builder, Client, Identity, MessageState, Outgoing, Policy, Settings, TransportConfig,
-};
+use tom::{Builder, Client, Identity, MessageState, Outgoing, Policy, Settings, TransportConfig};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 const IDLE: Duration = Duration::from_secs(3);

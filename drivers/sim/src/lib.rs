@@ -38,14 +38,14 @@
 //! | [`oracle`] | validation against known results |
 //! | [`paper`] | comparison with published results |
 //!
-//! With the feature `without-tools` in place of the default ones, only [`sim`] remains, with the models and checks
-//! that it uses. That leaves out the command, and all that reads, plays, shrinks or reports scenario files.
+//! Without the default feature `tools`, only [`sim`] remains, with the models and checks that it uses. That leaves out
+//! the command, and all that reads, plays, shrinks or reports scenario files.
 #![expect(
     clippy::float_arithmetic,
     reason = "scenarios and statistics are in real numbers; what decides the order of events is integers"
 )]
 #![cfg_attr(
-    not(tools),
+    not(feature = "tools"),
     allow(
         dead_code,
         unreachable_pub,
@@ -57,47 +57,47 @@
 pub mod adversary;
 mod cache;
 pub mod check;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub mod cli;
 pub mod draw;
 pub mod engine;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod hunt;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub mod load;
 pub mod net;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub mod oracle;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub mod paper;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod parallel;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod play;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub mod report;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub mod repro;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub mod run;
 pub mod scenario;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub mod shrink;
 pub mod sim;
 mod stats;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod steps;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod study;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub mod suite;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub mod tables;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub mod tape;
 pub mod time;
 pub mod trace;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub mod travel;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub mod world;

@@ -2,8 +2,7 @@
 
 use tom_sim::load::Loaded;
 use tom_sim::run::{Outcome, QueueKind, run_with_restores};
-use tom_sim::scenario::model::AdversaryKind;
-use tom_sim::scenario::{Behaviour, Plan};
+use tom_sim::scenario::Plan;
 
 fn run_text(text: &str) -> Outcome {
     let loaded = Loaded::of_text(text, "a.toml", None, None).expect("a valid scenario");
@@ -38,8 +37,4 @@ fn events_turn_a_relay_into_an_adversary_and_back() {
         let outcome = run_text(&format!("{LINE}event = [{turn}, {then}]"));
         assert_eq!(outcome.metrics["delivery_rate"], rate, "{then}");
     }
-    assert_eq!(
-        AdversaryKind::try_from(Behaviour::Selective),
-        Ok(AdversaryKind::SELECTIVE)
-    );
 }

@@ -20,6 +20,8 @@ pub enum Error {
     Store {
         /// The file.
         path: PathBuf,
+        /// The cause, for programs.
+        code: Code,
         /// What is wrong with the store.
         what: String,
         /// What the user can do about it.
@@ -92,9 +94,6 @@ pub enum Error {
     Carrier(tom_engine::CarrierError),
 }
 
-/// The released [`Error::Store`] has only its text to tell this cause by.
-pub(crate) const OTHER_IDENTITY: &str = "it belongs to another identity";
-
 impl Error {
     /// The cause, for programs.
     #[must_use]
@@ -113,7 +112,7 @@ impl Error {
                 Code::Expired
             }
             Self::Unproven(_) | Self::NoObserver => Code::Unproven,
-            Self::Store { what, .. } if what == OTHER_IDENTITY => Code::OtherIdentity,
+            Self::Store { code, .. } => *code,
             _ => Code::CannotStart,
         }
     }

@@ -97,9 +97,7 @@ pub use tom_core::storage::Capacities;
 pub use tom_core::time::Span;
 pub use tom_core::wire::open::Claim;
 pub use tom_core::wire::{Class, MessageId, Reference};
-pub use tom_engine::{
-    Carrier, CarrierError, Invite, InviteError, ParsePeerError, Peer, PeerError, Port, api,
-};
+pub use tom_engine::{Carrier, CarrierError, Invite, InviteError, ParsePeerError, Peer, Port, api};
 pub use tom_host::{
     AddressKind, Error as IdentityError, Identity, Nat64Prefix, data_dir, private_dir,
 };

@@ -90,7 +90,9 @@ async fn two_clients_exchange_over_a_relay() {
     );
     message.read().await.unwrap();
     let read = (sending.id(), MessageState::Read);
-    while !matches!(events.next().await.unwrap(), Event::Message { id, state, .. } if (id, state.0) == read) {}
+    while !matches!(events.next().await.unwrap(), Event::Message { id, state, .. } if (id, state.0) == read)
+    {
+    }
     let (back, message) = tokio::join!(b.send(a.address(), "and back"), at_a.next());
     assert!(back.unwrap().is_delivered());
     assert_eq!(message.unwrap().text(), "and back");

@@ -14,9 +14,15 @@ use crate::noise::DialError;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RequestError {
-    /// The request is malformed. The text says how.
-    #[error("{}", untagged(.0).0)]
-    Input(String),
+    /// The request is malformed.
+    #[error("{why}")]
+    #[non_exhaustive]
+    Input {
+        /// The cause, for programs.
+        code: Code,
+        /// The cause, for people.
+        why: String,
+    },
     /// The node refused the request, and nothing has changed.
     #[error("{}", refusal_text(*.0))]
     Refused(Refusal),
@@ -56,12 +62,24 @@ pub enum RequestError {
     /// Another application already offers a service of this name.
     #[error("`{0}` is served here already; end that, or choose another name")]
     PortTaken(String),
-    /// No provider has admitted a stream. The text says why.
-    #[error("cannot connect: {0}")]
-    NotConnected(String),
-    /// A stream has ended early. The text says why.
-    #[error("the stream was reset: {0}")]
-    Reset(String),
+    /// No provider has admitted a stream.
+    #[error("cannot connect: {why}")]
+    #[non_exhaustive]
+    NotConnected {
+        /// The cause, for programs.
+        code: Code,
+        /// The cause, for people.
+        why: String,
+    },
+    /// A stream has ended early.
+    #[error("the stream was reset: {why}")]
+    #[non_exhaustive]
+    Reset {
+        /// The cause, for programs.
+        code: Code,
+        /// The cause, for people.
+        why: String,
+    },
     /// A group has as many members and invitations as its devices can serve.
     #[error("the group is full: with its devices it has room for {most}")]
     #[non_exhaustive]
@@ -78,9 +96,15 @@ pub enum RequestError {
     /// The node cannot leave a group, because this many of its posts are not proven by every member.
     #[error("{0} of your posts are not proven by every member; wait, or leave by force")]
     UnprovenPosts(u32),
-    /// A post's file has not arrived. The text says why.
-    #[error("cannot fetch the file: {}", untagged(.0).0)]
-    NotFetched(String),
+    /// A post's file has not arrived.
+    #[error("cannot fetch the file: {why}")]
+    #[non_exhaustive]
+    NotFetched {
+        /// The cause, for programs.
+        code: Code,
+        /// The cause, for people.
+        why: String,
+    },
     /// The request was carried out, but the driver could not store it.
     #[error(
         "not stored: the node cannot write to its disk, which may be full. It has taken the request, but a restart may undo that"
@@ -92,16 +116,17 @@ impl RequestError {
     /// Whether the request itself was at fault, so that repeating it cannot help.
     #[must_use]
     pub const fn is_input(&self) -> bool {
-        matches!(self, Self::Input(_) | Self::Refused(Refusal::Misuse(_)))
+        matches!(self, Self::Input { .. } | Self::Refused(Refusal::Misuse(_)))
     }
 
     /// The cause, for programs.
     #[must_use]
-    pub fn code(&self) -> Code {
+    pub const fn code(&self) -> Code {
         match self {
-            Self::Input(text) => untagged(text).1.unwrap_or(Code::Invalid),
-            Self::NotFetched(text) => untagged(text).1.unwrap_or(Code::NoSource),
-            Self::NotConnected(text) | Self::Reset(text) => stream_code(text),
+            Self::Input { code, .. }
+            | Self::NotConnected { code, .. }
+            | Self::Reset { code, .. }
+            | Self::NotFetched { code, .. } => *code,
             Self::Refused(refusal) => refusal_code(*refusal),
             Self::TooManyPeers => Code::Limit,
             Self::NoPlace | Self::NoGatewayPlace => Code::NoPlace,
@@ -118,13 +143,14 @@ impl RequestError {
     }
 
     pub(crate) fn input(why: impl ToString) -> Self {
-        Self::Input(why.to_string())
+        Self::coded(Code::Invalid, why)
     }
 
     /// An [`Input`](Self::Input) whose cause is more exact than [`Code::Invalid`].
     #[doc(hidden)]
     pub fn coded(code: Code, why: impl ToString) -> Self {
-        Self::Input(tagged(&why.to_string(), code))
+        let why = why.to_string();
+        Self::Input { code, why }
     }
 
     pub(crate) fn bad_invite(why: impl ToString) -> Self {
@@ -132,26 +158,17 @@ impl RequestError {
     }
 
     pub(crate) fn not_fetched(code: Code, why: &str) -> Self {
-        Self::NotFetched(tagged(why, code))
+        let why = why.into();
+        Self::NotFetched { code, why }
+    }
+
+    pub(crate) fn reset(code: Code) -> Self {
+        let why = stream_text(code);
+        Self::Reset { code, why }
     }
 }
 
-/// The released variants hold nothing but a `String`, and programs match on them. So the code travels at its end.
-fn tagged(text: &str, code: Code) -> String {
-    format!("{text} [{code}]")
-}
-
-fn untagged(tagged: &str) -> (&str, Option<Code>) {
-    if let Some(rest) = tagged.strip_suffix(']')
-        && let Some((text, name)) = rest.rsplit_once('[')
-        && let Some(code) = Code::from_name(name)
-    {
-        return (text.trim_end(), Some(code));
-    }
-    (tagged, None)
-}
-
-/// Why a stream or a call has failed. These carry no tag, since released programs compare them whole.
+/// Why a stream or a call has failed.
 const STREAM_TEXTS: [(Code, &str); 15] = [
     (Code::Aborted, "the other end has given up"),
     (
@@ -194,12 +211,6 @@ const STREAM_TEXTS: [(Code, &str); 15] = [
 pub(crate) fn stream_text(code: Code) -> String {
     let row = STREAM_TEXTS.iter().find(|(other, _)| *other == code);
     row.map_or(code.name(), |(_, text)| text).into()
-}
-
-fn stream_code(text: &str) -> Code {
-    let row = STREAM_TEXTS.iter().find(|(_, other)| *other == text);
-    row.filter(|_| crate::HAS_STREAMS)
-        .map_or(Code::Failed, |(code, _)| *code)
 }
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "the type can grow")]

@@ -30,7 +30,7 @@ impl FromStr for Recipient {
     fn from_str(text: &str) -> Result<Self, RequestError> {
         let peer = maker_in(text).map(|_| Peer::parse(text)).transpose();
         let peer = peer.map_err(|why| RequestError::bad_invite(format!("{IN_INVITE}{why}")))?;
-        let Address(address) = text.parse().map_err(RequestError::Input)?;
+        let Address(address) = text.parse().map_err(RequestError::input)?;
         Ok(Self { address, peer })
     }
 }

@@ -37,7 +37,6 @@ pub(crate) struct ContactList {
     pinned: SortedSet<PublicKey>,
     /// A node without ports has no guard, and so needs no list.
     is_kept: bool,
-    is_stored: bool,
     /// Those whom a driver has listed besides.
     named: SortedSet<PublicKey>,
     pub(crate) people: StoredBook,
@@ -64,7 +63,6 @@ impl ContactList {
             acts: 0,
             pinned: SortedSet::new(),
             is_kept: config.ports,
-            is_stored: config.stores_contacts,
             named: SortedSet::new(),
             people: StoredBook::default(),
             retired: SortedMap::new(),
@@ -159,7 +157,7 @@ impl ContactList {
         if is_new {
             self.store(peer, outputs);
         }
-        if let Some(forgotten) = forgotten.filter(|_| self.is_stored) {
+        if let Some(forgotten) = forgotten {
             self.store(forgotten, outputs);
             outputs.unstore(Kind::Contact.key(forgotten.as_bytes()));
         }
@@ -168,9 +166,6 @@ impl ContactList {
 
     /// Writes the record of a contact, or the pin of anybody else.
     fn store(&self, peer: PublicKey, outputs: &mut Outputs) {
-        if !self.is_stored {
-            return;
-        }
         let (kind, flag): (Kind, &[u8]) =
             match (self.made.contains_key(&peer), self.pinned.contains(&peer)) {
                 (true, true) => (Kind::Contact, &[PINNED]),
@@ -205,7 +200,7 @@ impl ContactList {
     }
 
     /// Call it before the node writes to or befriends a peer without making it a contact. Without a list, the next
-    /// start would take that peer for one. So the list is stored from now on, and an empty one gets the node itself.
+    /// start would take that peer for one. So an empty list gets the node itself.
     pub(crate) fn note_stranger(
         &mut self,
         peer: &PublicKey,
@@ -214,11 +209,6 @@ impl ContactList {
     ) {
         if !self.is_kept || self.made.contains_key(peer) {
             return;
-        }
-        if !core::mem::replace(&mut self.is_stored, true) {
-            for known in self.made.keys().chain(self.pinned.iter()) {
-                self.store(*known, outputs);
-            }
         }
         if self.made.is_empty() {
             self.make(own, outputs);
@@ -239,9 +229,7 @@ impl ContactList {
         if is_pinned {
             self.pinned.insert(peer);
         }
-        // Whatever this run's settings say, a list that is not kept up would lose the contacts that it makes.
         self.earlier = None;
-        self.is_stored = true;
         if flag == Some(ONLY_PINNED) {
             self.store(peer, outputs);
             outputs.unstore(Kind::Contact.key(peer.as_bytes()));

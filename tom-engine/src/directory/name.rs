@@ -20,7 +20,7 @@ impl Name {
     pub(crate) fn parse(text: &str) -> Result<Self, RequestError> {
         let (service, owner) = match text.split_once('@') {
             Some((service, owner)) => {
-                let Address(owner) = owner.parse().map_err(RequestError::Input)?;
+                let Address(owner) = owner.parse().map_err(RequestError::input)?;
                 (service, Some(owner))
             }
             None => (text, None),

@@ -28,22 +28,20 @@ pub struct Config {
     /// Whether the driver stores [decisions](crate::StoreKey::is_decision) even if the node is not durable. If so, the
     /// node refuses a grant in its own name that it has no record of, since a revocation would have been lost too.
     pub stores_decisions: bool,
-    /// Whether the list of contacts is always among the stored decisions. If not, each start rebuilds it from the
-    /// sessions, until the node writes to somebody who is no contact: from then on it is stored too.
-    pub stores_contacts: bool,
     /// Whether a durable node that [remembers peers](JoinConfig::contacts) stores them as a record, in place of
     /// [`Output::Contacts`](crate::Output::Contacts).
     pub stores_peers: bool,
     /// Whether a durable node sends the proof for a confirmed message only once the message's record is stored.
     pub proof_waits_for_store: bool,
     /// Whether each outgoing message names its predecessor, so that the recipient can keep them in order. This adds 8
-    /// bytes to a message that is sent while another is under way.
+    /// bytes to a message that is sent while another is under way. Only the tests that replay a bare core's
+    /// transcripts through a driver turn it off.
+    #[doc(hidden)]
     pub numbers_messages: bool,
     /// How much may wait in a durable node's store when the core is full. The driver then has to answer
     /// [`Output::Load`](crate::Output::Load). Default: nothing.
     pub spool: Option<SpoolLimits>,
-    /// Whether the node has ports, and with them streams and services. If not, it treats traffic for ports as release
-    /// 0.2 does.
+    /// Whether the node has ports, and with them streams and services. If not, it drops messages for ports.
     pub ports: bool,
     /// Whether the driver answers [`Output::File`](crate::Output::File). If not, offers of files find a closed port.
     pub files: bool,
@@ -63,7 +61,6 @@ impl Default for Config {
             loopback_when_local: true,
             stores_confirmations: true,
             stores_decisions: false,
-            stores_contacts: true,
             stores_peers: false,
             proof_waits_for_store: false,
             numbers_messages: true,

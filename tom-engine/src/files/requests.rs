@@ -22,7 +22,7 @@ pub(super) fn checked_path(path: &str) -> Result<String, RequestError> {
     let has_drive_letter = path.get(1..2) == Some(":");
     let is_absolute = path.starts_with(['/', '\\']) || has_drive_letter;
     if !is_absolute || path.len() > MAX_PATH {
-        return Err(RequestError::Input(format!(
+        return Err(RequestError::input(format!(
             "give a whole path, from the root, of at most {MAX_PATH} bytes"
         )));
     }

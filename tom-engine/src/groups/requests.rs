@@ -29,7 +29,7 @@ impl Groups {
         // Reading it back applies the very rules by which other nodes judge it.
         if Charter::parse(&charter.to_bytes()).is_none() {
             let why = wrong_name(&charter.name, MAX_NAME_LEN);
-            return Err(RequestError::Input(why));
+            return Err(RequestError::input(why));
         }
         self.table.enter(cx, charter, OWNER_STAY, owner)
     }

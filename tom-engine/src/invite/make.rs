@@ -178,7 +178,7 @@ impl<K: Keys> Network<K> {
         if let Some(name) = &request.name
             && invite.name.is_none()
         {
-            return Err(RequestError::Input(wrong_name(name, MAX_NAME)));
+            return Err(RequestError::input(wrong_name(name, MAX_NAME)));
         }
         Ok(reply::Invite {
             invite: invite.to_string(),

@@ -14,7 +14,7 @@ use core::str::FromStr;
 pub(crate) use make::OwnPlaces;
 pub(crate) use peer::maker_in;
 use peer::{OPTIONAL, SCHEME, after_scheme};
-pub use peer::{ParsePeerError, Peer, PeerError};
+pub use peer::{ParsePeerError, Peer};
 
 /// The longest name in an invite, in bytes of UTF-8.
 const MAX_NAME: usize = 64;
@@ -37,7 +37,7 @@ pub enum InviteError {
     Scheme,
     /// The address or a candidate is invalid.
     #[error("in the invite: {0}")]
-    Peer(#[from] PeerError),
+    Peer(#[from] ParsePeerError),
     /// The query has a parameter other than `name`, `at` and `via`, and it is not marked as optional.
     #[error(
         "`{0}` is nothing an invite can say; behind the ? stand name=NAME, at=HOST:PORT and via=ADDRESS@HOST:PORT alone"
@@ -91,7 +91,7 @@ impl Invite {
                 _ => return Err(InviteError::Unknown(part.into())),
             }
         }
-        let peer = Peer::read(text).map_err(peer::released)?;
+        let peer = Peer::read(text)?;
         Ok(Self { peer, name })
     }
 }

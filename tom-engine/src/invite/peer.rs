@@ -312,39 +312,12 @@ impl Peer {
     }
 }
 
-/// Why a text is not a peer. Prefer [`Peer::parse`], whose error type can gain variants.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum PeerError {
-    /// There is no `@`.
-    #[error("{}", ParsePeerError::NoAt)]
-    NoAt,
-    /// The part before the `@` is not an address.
-    #[error("{}", ParsePeerError::Address(*.0))]
-    Address(AddressError),
-    /// The part after the `@` has no port.
-    #[error("{}", ParsePeerError::NoPort(.0.clone()))]
-    NoPort(String),
-    /// The host is neither a name nor an IP address.
-    #[error("{}", ParsePeerError::Host(.0.clone()))]
-    Host(String),
-}
-
 impl FromStr for Peer {
-    type Err = PeerError;
+    type Err = ParsePeerError;
 
     /// Parses `ADDRESS@HOST:PORT`. See [`Peer::parse`].
-    fn from_str(text: &str) -> Result<Self, PeerError> {
-        Self::parse(text).map_err(released)
-    }
-}
-
-/// The same error, as the type that earlier releases have.
-pub(super) fn released(error: ParsePeerError) -> PeerError {
-    match error {
-        ParsePeerError::NoAt => PeerError::NoAt,
-        ParsePeerError::Address(why) => PeerError::Address(why),
-        ParsePeerError::NoPort(text) => PeerError::NoPort(text),
-        ParsePeerError::Host(text) => PeerError::Host(text),
+    fn from_str(text: &str) -> Result<Self, ParsePeerError> {
+        Self::parse(text)
     }
 }
 

@@ -227,7 +227,7 @@ impl Anchors {
 pub(super) fn parse_state(hex: Hex) -> Result<[u8; 32], RequestError> {
     let digits = 2 * hex.0.len();
     let wrong = |_| {
-        RequestError::Input(format!(
+        RequestError::input(format!(
             "a state has 64 hexadecimal digits, and this has {digits}"
         ))
     };

@@ -18,7 +18,7 @@ pub(crate) struct Access {
 impl Access {
     pub(crate) fn new(allow: &[Address], public: bool) -> Result<Self, RequestError> {
         if allow.len() > MAX_LISTED {
-            return Err(RequestError::Input(format!(
+            return Err(RequestError::input(format!(
                 "a list has at most {MAX_LISTED} addresses"
             )));
         }

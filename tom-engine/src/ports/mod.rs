@@ -125,7 +125,7 @@ impl Ports {
         }
         match self.name(port) {
             Some(other) if other != name => {
-                return Err(RequestError::Input(format!(
+                return Err(RequestError::input(format!(
                     "`{name}` has the same number as the open port `{other}`; choose another name"
                 )));
             }

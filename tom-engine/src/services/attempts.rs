@@ -420,7 +420,7 @@ impl Attempt {
                 let code = self.fail(streams);
                 let mut why = stream_text(code);
                 if self.call.is_none() {
-                    return Err(RequestError::NotConnected(why));
+                    return Err(RequestError::NotConnected { code, why });
                 }
                 if code == Code::ProviderRefused {
                     why = "the service takes no calls; connect to it instead".into();

@@ -29,7 +29,7 @@ impl Services {
         let parent = request.parent.as_ref().map(Hex::to_grant).transpose()?;
         self.grants.make_room_to_issue(cx);
         if !(1..=MAX_LIFE).contains(&life_of(request)) || request.depth > MAX_DEPTH {
-            return Err(RequestError::Input(format!(
+            return Err(RequestError::input(format!(
                 "a grant lives 1 s to 30 days, and has a depth of at most {MAX_DEPTH}"
             )));
         }

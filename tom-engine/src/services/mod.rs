@@ -220,7 +220,7 @@ fn not_served(name: &str) -> RequestError {
 fn check_description(request: &request::Serve) -> Result<(), RequestError> {
     let texts = request.description.iter().chain(&request.input_schema);
     if texts.map(String::len).sum::<usize>() > MAX_DESCRIPTION {
-        return Err(RequestError::Input(format!(
+        return Err(RequestError::input(format!(
             "a description and its schema have at most {MAX_DESCRIPTION} bytes"
         )));
     }

@@ -87,7 +87,7 @@ impl Services {
         let name = Name::parse(target.service)?;
         let grant = target.grant.map(Hex::to_grant).transpose()?;
         if target.to.len() > MAX_PROVIDERS {
-            return Err(RequestError::Input(format!(
+            return Err(RequestError::input(format!(
                 "name at most {MAX_PROVIDERS} providers"
             )));
         }

@@ -5,7 +5,7 @@ use alloc::{format, vec::Vec};
 use tom_core::error::Refusal;
 
 use super::{Reason, Stream, StreamId, Streams};
-use crate::api::{Code, Hex, Reply, RequestError, RequestId, reply, request, stream_text};
+use crate::api::{Code, Hex, Reply, RequestError, RequestId, reply, request};
 use crate::context::Context;
 
 /// The most bytes in one read or write, and in the request or the reply of a call. Their digits fit a line of the local API.
@@ -30,7 +30,7 @@ type Answer = Option<Result<Reply, RequestError>>;
 
 fn check_alive(stream: &Stream) -> Result<(), RequestError> {
     match stream.failure {
-        Some(failure) => Err(RequestError::Reset(stream_text(failure.reason.cause()))),
+        Some(failure) => Err(RequestError::reset(failure.reason.cause())),
         None => Ok(()),
     }
 }
@@ -179,7 +179,7 @@ impl Streams {
             read, write, done, ..
         } = self.handed.remove(&id).ok_or_else(|| unknown(id))?;
         for request in [read, write, done].into_iter().flatten() {
-            let closed = RequestError::Reset(stream_text(Code::StreamClosed));
+            let closed = RequestError::reset(Code::StreamClosed);
             cx.reply(request, Err(closed));
         }
         if self.get(id).is_some_and(|stream| stream.is_deferred) {

@@ -7,12 +7,8 @@ use crate::store_key::Kind;
 const ANN: u8 = 1;
 const EVE: u8 = 2;
 
-fn start_ann(net: &mut Net, stores_contacts: bool) {
-    let config = Config {
-        stores_contacts,
-        ..remembering()
-    };
-    net.start(ANN, Settings::default().durable(true), config);
+fn start_ann(net: &mut Net) {
+    net.start(ANN, Settings::default().durable(true), remembering());
     net.run(1);
 }
 
@@ -31,9 +27,9 @@ fn lets_eve_in(net: &mut Net) -> bool {
 }
 
 /// Eve has written to Ann, and left. Returns her message.
-fn after_a_message(stores_contacts: bool) -> (Net, Message) {
+fn after_a_message() -> (Net, Message) {
     let mut net = Net::new();
-    start_ann(&mut net, stores_contacts);
+    start_ann(&mut net);
     start_eve(&mut net);
     net.host(ANN).unread = Some(VecDeque::new());
     net.send(EVE, ANN, b"hello");
@@ -61,20 +57,14 @@ fn only_a_message_of_the_user_makes_a_contact_across_restarts() {
         (|_| message_for_eve().automatic(true).into(), false),
         (|_| message_for_eve().into(), true),
     ];
-    for stores_contacts in [true, false] {
-        for (act, makes_contact) in acts {
-            let (mut net, message) = after_a_message(stores_contacts);
-            net.call(ANN, act(&message)).unwrap();
-            for _ in 0..3 {
-                start_ann(&mut net, stores_contacts);
-            }
-            let act = act(&message);
-            assert_eq!(
-                lets_eve_in(&mut net),
-                makes_contact,
-                "{act:?}, {stores_contacts}"
-            );
+    for (act, makes_contact) in acts {
+        let (mut net, message) = after_a_message();
+        net.call(ANN, act(&message)).unwrap();
+        for _ in 0..3 {
+            start_ann(&mut net);
         }
+        let act = act(&message);
+        assert_eq!(lets_eve_in(&mut net), makes_contact, "{act:?}");
     }
 }
 
@@ -82,7 +72,7 @@ fn only_a_message_of_the_user_makes_a_contact_across_restarts() {
 fn an_automatic_message_to_an_invite_arrives_and_makes_no_contact() {
     for automatic in [true, false] {
         let mut net = Net::new();
-        start_ann(&mut net, true);
+        start_ann(&mut net);
         net.start(EVE, Settings::default().durable(true), Config::default());
         let Ok(Reply::Invite(made)) = net.call(EVE, request::Invite::new()) else {
             panic!("no invite");
@@ -93,7 +83,7 @@ fn an_automatic_message_to_an_invite_arrives_and_makes_no_contact() {
             .unwrap();
         net.run_until(10, |net| net.hosts[&EVE].received == [b"hi"]);
         assert_eq!(lets_eve_in(&mut net), !automatic);
-        start_ann(&mut net, true);
+        start_ann(&mut net);
         assert_eq!(lets_eve_in(&mut net), !automatic);
     }
 }

@@ -19,7 +19,6 @@ use tom_core::wire::Reference;
 
 use crate::draw::{Chance, Purpose, draw, happens};
 use crate::scenario::Behaviour;
-use crate::scenario::model::AdversaryKind;
 use crate::time::{Span, Time};
 
 use seen::Seen;
@@ -27,8 +26,6 @@ use seen::Seen;
 /// An adversary's state.
 #[derive(Clone, Debug)]
 pub struct Adversary {
-    /// The adversary's behaviour, or `Lie` if the closed enum [`AdversaryKind`] cannot express it.
-    pub kind: AdversaryKind,
     /// What the adversary has done so far.
     pub did: Did,
     behaviour: Behaviour,
@@ -133,15 +130,10 @@ impl Draws<'_> {
 }
 
 impl Adversary {
-    /// Creates an adversary of this kind.
+    /// Creates an adversary with this behaviour.
     #[must_use]
-    pub fn new(kind: AdversaryKind, now: Time) -> Self {
-        Self::with_behaviour(kind.into(), now)
-    }
-
-    pub(crate) fn with_behaviour(behaviour: Behaviour, now: Time) -> Self {
+    pub fn new(behaviour: Behaviour, now: Time) -> Self {
         Self {
-            kind: behaviour.try_into().unwrap_or(AdversaryKind::Lie),
             behaviour,
             did: Did::default(),
             // A node that becomes an adversary twice gets different draws each time.

@@ -55,9 +55,9 @@ fn bad(datagram: &[u8]) -> usize {
 
 #[test]
 fn memories_are_bounded() {
-    let mut replayer = Adversary::new(AdversaryKind::Replay(Chance::ALWAYS), Time::ZERO);
-    let mut liar = Adversary::new(AdversaryKind::Lie, Time::ZERO);
-    let mut slow = Adversary::new(AdversaryKind::Delay(Span::from_secs(9)), Time::ZERO);
+    let mut replayer = Adversary::new(Behaviour::Replay(Chance::ALWAYS), Time::ZERO);
+    let mut liar = Adversary::new(Behaviour::Lie, Time::ZERO);
+    let mut slow = Adversary::new(Behaviour::Delay(Span::from_secs(9)), Time::ZERO);
     for n in 0..2_000 {
         let scene = scene(Time::ZERO);
         replayer.incoming(scene, 1, &message(n, 8));
@@ -85,7 +85,7 @@ fn memories_are_bounded() {
 
 #[test]
 fn handles_remembered_are_bounded() {
-    let mut spammer = Adversary::new(AdversaryKind::Spam(1), Time::ZERO);
+    let mut spammer = Adversary::new(Behaviour::Spam(1), Time::ZERO);
     for n in 0..500_u64 {
         let mut bytes = message(0, 8);
         // The destination begins behind the frame's head, its length and seven bytes.
@@ -111,7 +111,7 @@ fn a_datagram_taken_apart_is_all_there() {
 
 #[test]
 fn a_hole_takes_others_and_leaves_the_rest() {
-    let mut hole = Adversary::new(AdversaryKind::BlackHole, Time::ZERO);
+    let mut hole = Adversary::new(Behaviour::BlackHole, Time::ZERO);
     let mut bytes = message(1, 8);
     put(&mut bytes, 200, &[1, 2, 3]);
     let doing = hole.incoming(scene(Time::ZERO), 1, &bytes);
@@ -124,8 +124,8 @@ fn a_hole_takes_others_and_leaves_the_rest() {
 
 #[test]
 fn what_a_node_sends_itself_is_not_held_nor_damaged() {
-    let chance = AdversaryKind::Corrupt(Chance::ALWAYS);
-    for kind in [AdversaryKind::Delay(Span::from_secs(1)), chance] {
+    let chance = Behaviour::Corrupt(Chance::ALWAYS);
+    for kind in [Behaviour::Delay(Span::from_secs(1)), chance] {
         let mut it = Adversary::new(kind, Time::ZERO);
         let (own, others) = (message(1, MAX_HOPS), message(2, MAX_HOPS - 1));
         let doing = it.outgoing(scene(Time::ZERO), 1, &own);
@@ -137,7 +137,7 @@ fn what_a_node_sends_itself_is_not_held_nor_damaged() {
 
 #[test]
 fn rubbish_is_of_all_kinds_and_mostly_well_formed() {
-    let mut spammer = Adversary::new(AdversaryKind::Spam(200), Time::ZERO);
+    let mut spammer = Adversary::new(Behaviour::Spam(200), Time::ZERO);
     let (mut sent, mut wrong, mut kinds) = (0, 0, std::collections::BTreeSet::new());
     let mut now = Time::ZERO;
     for n in 0..2_000 {
@@ -174,7 +174,7 @@ fn a_selective_relay_swallows_messages_and_forwards_probes() {
         is_message,
         ..scene(Time::ZERO)
     };
-    let mut relay = Adversary::new(AdversaryKind::SELECTIVE, Time::ZERO);
+    let mut relay = Adversary::new(Behaviour::Selective, Time::ZERO);
     let doing = relay.incoming(scene, 1, &[&real[..], &probe].concat());
     assert_eq!((doing.inward, relay.did.swallowed), (probe, 1));
     let forwarded = relay.outgoing(scene, 2, &message(2, 7)).outward;

@@ -4,11 +4,11 @@
 //! order never matters. [`Wheel`] is the fast queue, and [`Heap`] is the reference that it must agree
 //! with.
 
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub mod bench;
 pub mod hash;
 pub mod payload;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub mod toy;
 
 pub(crate) mod either;

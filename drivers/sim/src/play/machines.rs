@@ -96,10 +96,7 @@ pub(super) fn build(run: &Run, users: &BTreeSet<u32>, queue: QueueKind) -> Sim {
     let has_records = run.plan.engine.is_some_and(|it| it.records_of.is_some());
     for event in run.plan.events.iter().filter(|_| !has_records) {
         if let Action::Upgrade { node } = event.action {
-            // Release 0.3 stores neither pair keys nor contacts.
-            let setup = &mut sim.machine_mut(node).usual;
-            setup.settings.hybrid = None;
-            setup.config.stores_contacts = false;
+            sim.machine_mut(node).usual.settings.hybrid = None;
         }
     }
     for node in 0..topology.nodes {
@@ -123,7 +120,7 @@ pub(super) fn set_up(sim: &mut Sim, run: &Run, node: u32, settings: Settings) {
     machine.is_program = settings.are_a_programs() || run.plan.settings_of(node).are_a_programs();
 }
 
-/// Gives a node what those of earlier releases lack. `settings` are those of its current run.
+/// Gives a node hybrid encryption. `settings` are those of its current run.
 pub(super) fn upgrade(sim: &mut Sim, run: &Run, node: u32, settings: Settings) {
     let of_profile = setup_of(run, &profile_of(run, node));
     sim.machine_mut(node).usual = changed(run, of_profile, run.plan.settings_of(node));

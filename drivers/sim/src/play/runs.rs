@@ -42,13 +42,12 @@ pub(super) struct Runs {
 
 impl Runs {
     pub(super) fn begin(&mut self, now: Time, node: u32, machine: &Machine) {
-        let config = &machine.setup.config;
         self.all.entry(node).or_default().push(NodeRun {
             from: now,
             until: Time::NEVER,
             kinds: machine.kinds(),
             is_hybrid: machine.setup.settings.hybrid.is_some(),
-            lists_contacts: config.ports && config.stores_contacts,
+            lists_contacts: machine.setup.config.ports,
             ending: Ending::default(),
         });
     }

@@ -378,9 +378,7 @@ fn coded(fact: &Fact) -> (u8, u32, u32, u32, &[Seen]) {
         Fact::Sent { number, to, .. } => (2, *number, *to, 0, &[]),
         Fact::Resealed { number, .. } => (3, *number, 0, 0, &[]),
         Fact::Delivered { number, over } => (4, *number, *over, 0, &[]),
-        Fact::Told { number, state } => {
-            (5, *number, u32::from(words::state(*state)), 0, &[])
-        }
+        Fact::Told { number, state } => (5, *number, u32::from(words::state(*state)), 0, &[]),
         Fact::Dropped(reason) => {
             let all = tom_core::error::DropReason::ALL;
             let place = all.iter().position(|known| known == reason);

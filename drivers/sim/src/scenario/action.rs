@@ -382,7 +382,7 @@ pub enum Action {
         /// How long that lasts.
         lasts: Span,
     },
-    /// A node restarts with hybrid encryption and stored contacts. Until then it lacks both, like release 0.3.
+    /// A node restarts with hybrid encryption. Until then it is classical.
     #[non_exhaustive]
     Upgrade {
         /// The node.

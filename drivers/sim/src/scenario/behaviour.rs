@@ -1,10 +1,8 @@
-//! The open successor of [`AdversaryKind`].
+//! The behaviours of adversaries.
 
 use serde::{Deserialize, Serialize};
 
-use super::LineError;
 use super::format::values;
-use super::model::AdversaryKind;
 use crate::draw::Chance;
 use crate::time::Span;
 
@@ -35,38 +33,4 @@ pub enum Behaviour {
     Selective,
     /// Answers a counter that is used twice with the secret of its first ACK, and answers some messages with NO_KEY.
     Forge,
-}
-
-impl From<AdversaryKind> for Behaviour {
-    fn from(kind: AdversaryKind) -> Self {
-        match kind {
-            AdversaryKind::SELECTIVE => Self::Selective,
-            AdversaryKind::FORGE => Self::Forge,
-            AdversaryKind::BlackHole => Self::BlackHole,
-            AdversaryKind::Delay(by) => Self::Delay(by),
-            AdversaryKind::Replay(chance) => Self::Replay(chance),
-            AdversaryKind::Spam(rate) => Self::Spam(rate),
-            AdversaryKind::Corrupt(chance) => Self::Corrupt(chance),
-            AdversaryKind::Lie => Self::Lie,
-        }
-    }
-}
-
-/// Fails for a behaviour that the closed enum cannot express. Only an [`Action::Turn`](super::Action::Turn) can name
-/// such a behaviour.
-impl TryFrom<Behaviour> for AdversaryKind {
-    type Error = LineError;
-
-    fn try_from(behaviour: Behaviour) -> Result<Self, LineError> {
-        Ok(match behaviour {
-            Behaviour::Selective => Self::SELECTIVE,
-            Behaviour::Forge => Self::FORGE,
-            Behaviour::BlackHole => Self::BlackHole,
-            Behaviour::Delay(by) => Self::Delay(by),
-            Behaviour::Replay(chance) => Self::Replay(chance),
-            Behaviour::Spam(rate) => Self::Spam(rate),
-            Behaviour::Corrupt(chance) => Self::Corrupt(chance),
-            Behaviour::Lie => Self::Lie,
-        })
-    }
 }

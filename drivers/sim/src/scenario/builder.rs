@@ -2,12 +2,13 @@
 
 use super::error::ScenarioError;
 use super::model::{
-    Adversary, AdversaryKind, Assert, Churn, Fault, Latency, Loss, Op, Open, Pattern, Profile,
-    Scenario, Shape, SuiteKind, Topology, Traffic,
+    Adversary, Assert, Churn, Fault, Latency, Loss, Op, Open, Pattern, Profile, Scenario, Shape,
+    SuiteKind, Topology, Traffic,
 };
 use super::names::{Invariant, Metric, Situation};
 use super::{defaults, parse};
 use crate::draw::Chance;
+use crate::scenario::Behaviour;
 use crate::time::Span;
 
 /// Builds a scenario. [`Builder::build`] checks it as it would a file.
@@ -152,7 +153,7 @@ impl Builder {
 
     /// Makes this share of the nodes adversaries from the start.
     #[must_use]
-    pub fn some_are(self, kind: AdversaryKind, fraction: f64) -> Self {
+    pub fn some_are(self, kind: Behaviour, fraction: f64) -> Self {
         self.adversary(Adversary {
             kind,
             fraction: Chance::from_unit(fraction),

@@ -3,7 +3,8 @@
 
 use std::sync::Arc;
 
-use crate::scenario::model::{AdversaryKind, Loss, Priority};
+use crate::scenario::Behaviour;
+use crate::scenario::model::{Loss, Priority};
 use crate::time::{Span, Time};
 
 /// One external event.
@@ -122,7 +123,7 @@ pub enum Deed {
         /// The node.
         node: u32,
         /// The node's behaviour from now on.
-        into: Option<AdversaryKind>,
+        into: Option<Behaviour>,
     },
     /// The safety phase is over: every fault is mended, every node is started.
     Calm,

@@ -1,10 +1,11 @@
 //! The defaults of a scenario.
 
 use crate::draw::Chance;
+use crate::scenario::Behaviour;
 use crate::scenario::model::{
-    Adversary, AdversaryKind, Assert, Bandwidth, ClockModel, Dist, Head, Jitter, Latency, Loss,
-    Nat, Op, Open, Pattern, Pick, Priority, Profile, Radio, Scenario, Shape, Size, SuiteKind,
-    Topology, Traffic, Transport,
+    Adversary, Assert, Bandwidth, ClockModel, Dist, Head, Jitter, Latency, Loss, Nat, Op, Open,
+    Pattern, Pick, Priority, Profile, Radio, Scenario, Shape, Size, SuiteKind, Topology, Traffic,
+    Transport,
 };
 use crate::time::Span;
 
@@ -195,7 +196,7 @@ impl Default for Traffic {
 impl Default for Adversary {
     fn default() -> Self {
         Self {
-            kind: AdversaryKind::BlackHole,
+            kind: Behaviour::BlackHole,
             fraction: Chance::NEVER,
             pick: Pick::Uniform,
             from: Span::ZERO,

@@ -9,7 +9,7 @@ use strum::VariantNames;
 use super::Behaviour;
 use super::deed::{Deed, External};
 use super::error::{Bad, ScenarioError};
-use super::model::{AdversaryKind, Loss, Priority};
+use super::model::{Loss, Priority};
 use super::units::{read_share, read_span, show_chance, show_span};
 use crate::draw::Chance;
 use crate::time::Time;
@@ -94,7 +94,7 @@ impl fmt::Display for Deed {
             }
             Self::Turn { node, into } => {
                 write!(f, " {node} ")?;
-                adversary(f, into.map(Behaviour::from))
+                adversary(f, *into)
             }
             Self::Calm => Ok(()),
         }
@@ -346,18 +346,18 @@ fn weather(words: &mut Words<'_>) -> Result<Option<Loss>, LineError> {
     })
 }
 
-fn turn(words: &mut Words<'_>) -> Result<Option<AdversaryKind>, LineError> {
+fn turn(words: &mut Words<'_>) -> Result<Option<Behaviour>, LineError> {
     let known = [&["honest"], Behaviour::VARIANTS].concat();
     Ok(Some(match words.next("what it turns into")? {
         "honest" => return Ok(None),
-        "black-hole" => AdversaryKind::BlackHole,
-        "delay" => AdversaryKind::Delay(words.span()?),
-        "replay" => AdversaryKind::Replay(words.chance()?),
-        "spam" => AdversaryKind::Spam(words.number("packets a second")?),
-        "corrupt" => AdversaryKind::Corrupt(words.chance()?),
-        "selective" => AdversaryKind::SELECTIVE,
-        "forge" => AdversaryKind::FORGE,
-        "lie" => AdversaryKind::Lie,
+        "black-hole" => Behaviour::BlackHole,
+        "delay" => Behaviour::Delay(words.span()?),
+        "replay" => Behaviour::Replay(words.chance()?),
+        "spam" => Behaviour::Spam(words.number("packets a second")?),
+        "corrupt" => Behaviour::Corrupt(words.chance()?),
+        "selective" => Behaviour::Selective,
+        "forge" => Behaviour::Forge,
+        "lie" => Behaviour::Lie,
         other => return Err(Bad::unknown("adversary", other, &known).into()),
     }))
 }

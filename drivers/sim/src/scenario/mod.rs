@@ -1,116 +1,116 @@
 //! Scenarios: the file format, a builder, and their expansion into external events.
 
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod action;
 mod behaviour;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod builder;
 mod carrier;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod churn;
 pub mod deed;
 mod defaults;
 pub mod dist;
 pub(crate) mod error;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod expand;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod explain;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod fault;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod files;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod fleet;
 mod format;
 pub mod graph;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod hunt;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod hybrid;
 pub(crate) mod line;
 pub mod model;
 pub mod names;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod node;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod overlap;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub(crate) mod parse;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod path;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod plan;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod readers;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod request_name;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod sessions;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod table;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod times;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod traces;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod traffic;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod twins;
 pub(crate) mod units;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod valid;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub(crate) mod vary;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod warnings;
 
 #[cfg(test)]
 pub(crate) mod tests;
 
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub use action::{Action, Settings};
 pub use behaviour::Behaviour;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub use builder::Builder;
 pub(crate) use carrier::{CarrierEntry, Medium};
 pub use deed::{Deed, External};
 pub use error::ScenarioError;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub(crate) use expand::assign;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub use expand::{Schedule, expand};
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub use explain::explain;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub use files::Files;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub(crate) use fleet::Fleet;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub(crate) use hunt::{FAULTS, HUNT_NODES, HuntOptions, kind_name};
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub(crate) use hybrid::HybridOptions;
 pub use line::{LineError, read_externals};
 pub use model::Scenario;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub(crate) use node::NodeEntry;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub(crate) use overlap::{Origin, Overlaps};
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub use parse::parse;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub(crate) use path::{CapacityModel, PathEntry};
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub use plan::{EngineOptions, Event, Plan};
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub use readers::{Contact, Matrix, Point, UpDown, Write};
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub use request_name::RequestName;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub(crate) use sessions::SessionsEntry;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub(crate) use traffic::friendships;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub(crate) use twins::{Change, Play};
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 pub(crate) use warnings::warnings;

@@ -110,7 +110,7 @@ fn both(one: Loss, other: Loss) -> Loss {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::model::AdversaryKind;
+    use crate::scenario::Behaviour;
 
     /// The second fault lies within the first. Returns what happens at each of the four moments.
     fn nested(outer: [Deed; 2], inner: [Deed; 2]) -> [Option<Deed>; 4] {
@@ -138,7 +138,7 @@ mod tests {
     #[test]
     fn an_adversary_returns_to_its_earlier_behaviour() {
         let turn = |kind| [Some(kind), None].map(|into| Deed::Turn { node: 1, into });
-        let [first, _, third, _] = nested(turn(AdversaryKind::Lie), turn(AdversaryKind::BlackHole));
+        let [first, _, third, _] = nested(turn(Behaviour::Lie), turn(Behaviour::BlackHole));
         assert_eq!(third, first);
     }
 }

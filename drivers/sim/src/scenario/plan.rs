@@ -216,10 +216,7 @@ impl TryFrom<Deed> for Action {
                 priority,
                 port: None,
             },
-            Deed::Turn { node, into } => Self::Turn {
-                node,
-                into: into.map(Behaviour::from),
-            },
+            Deed::Turn { node, into } => Self::Turn { node, into },
             other => return Err(other),
         })
     }

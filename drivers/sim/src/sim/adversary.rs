@@ -84,7 +84,7 @@ impl Sim {
             return;
         }
         let state = State {
-            adversary: into.map(|behaviour| Adversary::with_behaviour(behaviour, self.now)),
+            adversary: into.map(|behaviour| Adversary::new(behaviour, self.now)),
             seed: self.world.seed,
             node,
             me: self.host(node).address().handle(),

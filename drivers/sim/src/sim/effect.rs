@@ -68,7 +68,7 @@ impl Effect {
 impl Sim {
     /// Lets a node's driver do some work now, and carries out the effects.
     pub(super) fn drive<T>(&mut self, node: u32, work: impl FnOnce(&mut Driver<'_>) -> T) -> T {
-        #[cfg(tools)]
+        #[cfg(feature = "tools")]
         self.assert_in_step(node);
         let host = &mut self.hosts[node as usize];
         let (result, effects) = Driver::run(host, &self.world, self.now, work);

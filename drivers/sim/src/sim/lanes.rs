@@ -1,6 +1,6 @@
 //! The `[[path]]` tables of a run, as two lanes for each node that has one.
 
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod read;
 
 use std::collections::BTreeMap;

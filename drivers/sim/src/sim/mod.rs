@@ -22,7 +22,7 @@
 //! ```
 
 mod adversary;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod ahead;
 mod board;
 mod carriers;
@@ -47,7 +47,7 @@ mod network;
 mod releases;
 mod requests;
 mod script;
-#[cfg(tools)]
+#[cfg(feature = "tools")]
 mod show;
 mod sockets;
 mod state;
@@ -119,7 +119,7 @@ pub(crate) enum Due {
     /// What a node has put on a carrier reaches the others there.
     Burst { carrier: u32, number: u32 },
     /// The effects of an entry that a node has taken ahead of time, by their number.
-    #[cfg(tools)]
+    #[cfg(feature = "tools")]
     Step(usize),
 }
 
@@ -141,7 +141,7 @@ pub struct Sim {
     world: World,
     now: Time,
     queue: EitherQueue<Due>,
-    #[cfg(tools)]
+    #[cfg(feature = "tools")]
     threads: Option<ahead::Threads>,
     /// How many entries in a row were due at this moment.
     at_once: u32,
@@ -165,7 +165,7 @@ pub struct Sim {
     pub(crate) hash: RunHash,
 }
 
-// Released programs may take a simulation across `catch_unwind`. The memo, the thread pool and a script lack these
+// Programs may take a simulation across `catch_unwind`. The memo, the thread pool and a script lack these
 // traits, but a panic leaves them no worse than the rest of the run.
 impl UnwindSafe for Sim {}
 impl RefUnwindSafe for Sim {}
@@ -205,7 +205,7 @@ impl Sim {
             },
             now: Time::ZERO,
             queue: EitherQueue::new(queue),
-            #[cfg(tools)]
+            #[cfg(feature = "tools")]
             threads: None,
             at_once: 0,
             identities: Stream::new(seed, "identities"),
@@ -333,7 +333,7 @@ impl Sim {
     /// Handles the next entry. If none is due before `end`, the clock moves there and this returns false.
     pub(crate) fn step_before(&mut self, end: Time) -> bool {
         let next = core::cfg_select! {
-            tools => self.pop_before(end),
+            feature = "tools" => self.pop_before(end),
             _ => self.queue.pop_before(end),
         };
         let Some((key, due)) = next else {
@@ -368,7 +368,7 @@ impl Sim {
                 }
             }
             Due::Burst { carrier, number } => self.land_burst(key, carrier as usize, number),
-            #[cfg(tools)]
+            #[cfg(feature = "tools")]
             Due::Step(number) => {
                 if let Some((node, effects)) =
                     self.threads.as_mut().map(|it| it.steps.remove(number))

@@ -6,7 +6,8 @@ use crate::adversary::Did;
 use crate::check::{Checks, Metric};
 use crate::draw::Chance;
 use crate::net::latency::Table;
-use crate::scenario::model::{AdversaryKind, Priority};
+use crate::scenario::Behaviour;
+use crate::scenario::model::Priority;
 use crate::scenario::{Deed, External, Schedule, parse};
 use crate::time::{Span, Time};
 use crate::world::{ChosenWorld, Setup, Stop};
@@ -24,7 +25,7 @@ type Small = ChosenWorld;
 /// Four relays that know each other, the first of them an adversary; eight leaves with three relays each, so that
 /// each leaf with a link to the adversary has two honest ones. Leaves can reach only relays, so all messages stay
 /// relayed.
-fn world(kind: AdversaryKind, seed: u64) -> Small {
+fn world(kind: Behaviour, seed: u64) -> Small {
     let scenario = parse(TEXT, "adverse.toml").expect("a scenario");
     let nodes = scenario.topology.nodes;
     let mut links = Vec::new();
@@ -75,7 +76,7 @@ fn world(kind: AdversaryKind, seed: u64) -> Small {
 }
 
 /// Runs it and checks the invariants and exactly-once delivery. Returns the adversary's counts.
-fn play(kind: AdversaryKind, seed: u64) -> (Did, Small) {
+fn play(kind: Behaviour, seed: u64) -> (Did, Small) {
     let mut world = world(kind, seed);
     let stop = world.run(Time::ZERO.plus(Span::from_secs(300)));
     assert_eq!(
@@ -106,7 +107,7 @@ fn dropped(checks: &Checks, reasons: &[tom_core::error::DropReason]) -> u64 {
 #[test]
 fn a_black_hole_swallows_and_messages_find_another_way() {
     for seed in 0..4 {
-        let (did, world) = play(AdversaryKind::BlackHole, seed);
+        let (did, world) = play(Behaviour::BlackHole, seed);
         assert!(did.swallowed > 0, "{did:?}");
         assert!(world.checks().tally.retries > 0);
     }
@@ -115,7 +116,7 @@ fn a_black_hole_swallows_and_messages_find_another_way() {
 #[test]
 fn what_is_handed_on_late_comes_late() {
     for seed in 0..4 {
-        let (did, _) = play(AdversaryKind::Delay(Span::from_secs(4)), seed);
+        let (did, _) = play(Behaviour::Delay(Span::from_secs(4)), seed);
         assert!(did.delayed > 0, "{did:?}");
     }
 }
@@ -123,7 +124,7 @@ fn what_is_handed_on_late_comes_late() {
 #[test]
 fn what_is_sent_again_is_dropped() {
     for seed in 0..4 {
-        let (did, world) = play(AdversaryKind::Replay(Chance::ALWAYS), seed);
+        let (did, world) = play(Behaviour::Replay(Chance::ALWAYS), seed);
         assert!(did.replayed > 50, "{did:?}");
         use tom_core::error::DropReason;
         let reasons = [
@@ -138,7 +139,7 @@ fn what_is_sent_again_is_dropped() {
 #[test]
 fn a_flood_of_rubbish_keeps_nobody_from_talking() {
     for (seed, per_second) in [(0, 5), (1, 20), (2, 200)] {
-        let (did, _) = play(AdversaryKind::Spam(per_second), seed);
+        let (did, _) = play(Behaviour::Spam(per_second), seed);
         assert!(did.spammed > 250 * u64::from(per_second), "{did:?}");
     }
 }
@@ -146,7 +147,7 @@ fn a_flood_of_rubbish_keeps_nobody_from_talking() {
 #[test]
 fn what_is_damaged_on_the_way_is_noticed() {
     for seed in 0..4 {
-        let (did, _) = play(AdversaryKind::Corrupt(Chance::ALWAYS), seed);
+        let (did, _) = play(Behaviour::Corrupt(Chance::ALWAYS), seed);
         assert!(did.corrupted > 0, "{did:?}");
     }
 }
@@ -154,7 +155,7 @@ fn what_is_damaged_on_the_way_is_noticed() {
 #[test]
 fn lies_are_not_believed() {
     for seed in 0..4 {
-        let (did, world) = play(AdversaryKind::Lie, seed);
+        let (did, world) = play(Behaviour::Lie, seed);
         assert!(did.lies > 50 && did.swallowed > 0, "{did:?}");
         use tom_core::error::DropReason;
         let reasons = [

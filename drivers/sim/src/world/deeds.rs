@@ -74,7 +74,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                     disk.fails = *fails;
                 }
             }
-            Deed::Turn { node, into } => self.turn(*node, into.map(Behaviour::from)),
+            Deed::Turn { node, into } => self.turn(*node, *into),
             Deed::Calm => {
                 self.air.befall(deed);
                 self.calm();
@@ -292,8 +292,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         };
         self.checks.tally.has_liar |= matches!(into, Some(Behaviour::Lie | Behaviour::Forge));
         let spams = matches!(into, Some(Behaviour::Spam(_)));
-        member.adversary =
-            into.map(|behaviour| Box::new(Adversary::with_behaviour(behaviour, now)));
+        member.adversary = into.map(|behaviour| Box::new(Adversary::new(behaviour, now)));
         if spams {
             self.due(By::Node(node), now, node, What::Spam);
         }

@@ -95,7 +95,7 @@ impl NamesFile {
         mut request: Request,
     ) -> Result<RequestId, RequestError> {
         let normalise = |name: &mut String| {
-            *name = petname(name).map_err(|why| RequestError::Input(why.to_string()))?;
+            *name = petname(name).map_err(|why| RequestError::coded(Code::Invalid, why))?;
             Ok::<_, RequestError>(Entry::Name(name.clone()))
         };
         let entry = match &mut request {

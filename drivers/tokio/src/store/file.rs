@@ -25,7 +25,7 @@ use super::log::head::{self, Head, VERSION};
 use super::log::{self, Log, Salvage};
 use super::original::{is_same_file, mark_of};
 use super::record::{Change, Kept, Key};
-use super::refusal::{begin_anew, damage, open_to_others, refused, unreadable};
+use super::refusal::{begin_anew, damage, of_other_identity, open_to_others, refused, unreadable};
 use crate::error::Error;
 
 /// How long to wait for another process to release the file.
@@ -323,8 +323,7 @@ fn open_as_found(path: &Path, owner: &PublicKey) -> Result<(Found, Head), Error>
         ));
     }
     if head.owner != *owner.as_bytes() {
-        let remedy = "restore that identity, or name another file";
-        return Err(refused(path, crate::error::OTHER_IDENTITY, remedy));
+        return Err(of_other_identity(path));
     }
     Ok((found, head))
 }

@@ -3,13 +3,25 @@
 use std::io;
 use std::path::Path;
 
+use tom_engine::api::Code;
+
 use crate::error::Error;
 
 pub(super) fn refused(path: &Path, what: impl Into<String>, remedy: impl Into<String>) -> Error {
     Error::Store {
         path: path.into(),
+        code: Code::CannotStart,
         what: what.into(),
         remedy: remedy.into(),
+    }
+}
+
+pub(super) fn of_other_identity(path: &Path) -> Error {
+    Error::Store {
+        path: path.into(),
+        code: Code::OtherIdentity,
+        what: "it belongs to another identity".into(),
+        remedy: "restore that identity, or name another file".into(),
     }
 }
 

@@ -216,7 +216,7 @@ impl Fetch {
             return Ok(());
         }
         let why = "members offer it, but its transfer does not move; try again later";
-        Err(RequestError::NotFetched(why.into()))
+        Err(RequestError::not_fetched(Code::NoSource, why))
     }
 
     fn start_over(&mut self, now: Instant) {
@@ -263,7 +263,7 @@ impl Fetch {
         if speed.is_none()
             && let Err(why) = search.check_hope(now, &self.sources)
         {
-            return Err(RequestError::NotFetched(why.into()));
+            return Err(RequestError::not_fetched(Code::NoSource, why));
         }
         if let Some(member) = search.next(now, &mut self.sources, speed) {
             let frame = match self.sources.note_ask(&member, speed.is_none()) {

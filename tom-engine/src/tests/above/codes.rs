@@ -17,9 +17,8 @@ fn every_code_has_a_name_of_its_own() {
 }
 
 #[test]
-fn an_error_keeps_its_released_variant_and_text_beside_its_code() {
+fn an_error_has_its_code_beside_its_text() {
     let error = RequestError::coded(Code::NotFound, "no port [limit]");
-    assert!(matches!(error, RequestError::Input(_)));
     assert_eq!(
         crate::api::to_json(&Err(error)),
         r#"{"error":"no port [limit]","input":true,"code":"not_found","retry":false}"#

@@ -10,8 +10,8 @@ use super::Limit::{AtLeast, AtMost, Shown};
 use super::lab::{HOUR, Lab, MINUTE, framed, ring_frame, role_frame};
 use super::{Figure, share};
 use crate::check::carried;
+use crate::scenario::Behaviour;
 use crate::scenario::Deed;
-use crate::scenario::model::AdversaryKind;
 
 const MEMBERS: u32 = 40;
 
@@ -159,7 +159,7 @@ pub(super) fn ground_keys(seed: u64) -> Result<Vec<Figure>> {
             lab.place(node, 0);
             lab.world.act(&Deed::Turn {
                 node,
-                into: Some(AdversaryKind::SELECTIVE),
+                into: Some(Behaviour::Selective),
             });
         }
         if private {

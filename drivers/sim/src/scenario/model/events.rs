@@ -289,7 +289,7 @@ pub enum Pattern {
 #[serde(default, deny_unknown_fields)]
 pub struct Adversary {
     /// What the adversaries do.
-    pub kind: AdversaryKind,
+    pub kind: Behaviour,
     /// The share of all nodes that is affected.
     pub fraction: Chance,
     /// How the nodes are chosen.
@@ -298,31 +298,4 @@ pub struct Adversary {
     pub from: Span,
     /// The end time. `None` means the end of the run, or of the safety phase.
     pub until: Option<Span>,
-}
-
-/// What an adversary does. This enum is closed; its successor is [`Behaviour`].
-#[derive(Clone, Copy, Debug, PartialEq, Deserialize, Serialize)]
-#[serde(try_from = "Behaviour", into = "Behaviour")]
-#[derive(strum::IntoStaticStr, strum::VariantNames)]
-#[strum(serialize_all = "kebab-case")]
-pub enum AdversaryKind {
-    /// Accepts envelopes, answers TAKEN and forwards nothing.
-    BlackHole,
-    /// Forwards after this delay.
-    Delay(Span),
-    /// Replays each packet with this probability.
-    Replay(Chance),
-    /// Sends each neighbour this many meaningless packets per second.
-    Spam(u32),
-    /// Corrupts forwarded envelopes with this probability.
-    Corrupt(Chance),
-    /// Sends false PASSED, REACH!, ACK and NACK messages.
-    Lie,
-}
-
-impl AdversaryKind {
-    /// Stands for [`Behaviour::Selective`]. Since this enum is closed, it is encoded as an endless delay.
-    pub const SELECTIVE: Self = Self::Delay(Span(u64::MAX));
-    /// Stands for [`Behaviour::Forge`]. Since this enum is closed, it is encoded as an almost endless delay.
-    pub const FORGE: Self = Self::Delay(Span(u64::MAX - 1));
 }

@@ -11,7 +11,7 @@ use crate::scenario::format::assertion::{Keys, Shown};
 use crate::scenario::format::values;
 use crate::time::Span;
 
-pub use events::{Adversary, AdversaryKind, Churn, Fault, Pattern, Pick, Priority, Traffic};
+pub use events::{Adversary, Churn, Fault, Pattern, Pick, Priority, Traffic};
 pub use network::{Bandwidth, ClockModel, Jitter, Latency, Loss, Open, Shape, Topology, Transport};
 pub use profile::{Nat, Profile, Radio, Size};
 

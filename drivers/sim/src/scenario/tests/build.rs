@@ -1,4 +1,5 @@
-use crate::scenario::model::{AdversaryKind, Latency, Op, Shape};
+use crate::scenario::Behaviour;
+use crate::scenario::model::{Latency, Op, Shape};
 use crate::scenario::names::{Invariant, Metric, Situation};
 use crate::scenario::{Scenario, parse};
 use crate::time::Span;
@@ -13,7 +14,7 @@ fn what_is_built_prints_as_the_file_it_is() {
         .latency(Latency::Constant(Span::from_millis(40)))
         .loss(0.02)
         .conversations(20, 30.0)
-        .some_are(AdversaryKind::BlackHole, 0.1)
+        .some_are(Behaviour::BlackHole, 0.1)
         .always(Invariant::Ttl)
         .sometimes(Situation::Failover)
         .require(Metric::LatencyP99, Op::AtMost, 30.0)

@@ -123,13 +123,13 @@ impl Maker {
 
     pub(super) fn adversary(&mut self) -> Adversary {
         let kind = match self.0.below(7) {
-            0 => AdversaryKind::BlackHole,
-            1 => AdversaryKind::Delay(self.span(10)),
-            2 => AdversaryKind::Replay(self.chance()),
-            3 => AdversaryKind::Spam(self.int(0, 100)),
-            4 => AdversaryKind::Corrupt(self.chance()),
-            5 => AdversaryKind::SELECTIVE,
-            _ => AdversaryKind::Lie,
+            0 => Behaviour::BlackHole,
+            1 => Behaviour::Delay(self.span(10)),
+            2 => Behaviour::Replay(self.chance()),
+            3 => Behaviour::Spam(self.int(0, 100)),
+            4 => Behaviour::Corrupt(self.chance()),
+            5 => Behaviour::Selective,
+            _ => Behaviour::Lie,
         };
         Adversary {
             kind,
