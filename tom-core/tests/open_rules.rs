@@ -68,7 +68,7 @@ fn two_nodes_with_a_long_round_trip_stop_greeting_each_other() {
     }
 }
 
-/// It may lack this node's HELLO, or answer each one as release 0.5 does. OVL-26.
+/// It may lack this node's HELLO, or answer each one. OVL-26.
 #[test]
 fn a_neighbour_that_goes_on_greeting_is_answered_ever_more_rarely() {
     let mut village = host(few());

@@ -76,7 +76,7 @@ pub struct Page {
     pub host: Option<Host>,
     /// The gateway to which [`Pages`](crate::Pages) turns when this one fails.
     pub second: Option<SecondGateway>,
-    /// Firmware up to release 0.6 refuses a page that has this.
+    /// The key that can take the device from its owner. Spec DEV-29.
     pub recovery: Option<Recovery>,
 }
 

@@ -1,4 +1,4 @@
-//! NAT traversal and anchors on a tape. They use extra keys, which readers of release 0.1 ignore.
+//! NAT traversal and anchors on a tape. They are extra keys of a `tick`.
 
 use serde::{Deserialize, Serialize};
 use tom_core::config::TraversalSettings;

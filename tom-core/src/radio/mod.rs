@@ -285,7 +285,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     }
 
     /// Makes a joining mesh that does not relay use this gateway and no other. It then takes the time only from
-    /// authenticated answers, which gateways and relays of release 0.4 or earlier do not give. `keys` are the node's.
+    /// authenticated answers. `keys` are the node's.
     pub fn pin_gateway(&mut self, keys: &impl Keys, gateway: &PublicKey) {
         self.stay.pin(&self.router, keys, gateway);
     }

@@ -64,7 +64,7 @@ fn data_that_overtakes_its_resp_starts_no_second_handshake() {
     assert!(sent_of_kind(&village, BEN, Kind::Seal).is_empty());
 }
 
-/// Ann's proof overtakes the RESP too, so she says NO_KEY. Like release 0.3, she then answers no second handshake.
+/// Ann's proof overtakes the RESP too, so she says NO_KEY. She then answers no second handshake.
 #[test]
 fn a_renewal_ends_when_its_session_turns_out_to_work() {
     for ann_writes in [false, true] {

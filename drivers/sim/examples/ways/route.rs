@@ -13,7 +13,7 @@ const FAR: u64 = 64;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Hops {
     WithLeaps,
-    /// As among nodes of release 0.3.
+    /// For comparison: every relay spends a hop.
     AlwaysSpent,
 }
 

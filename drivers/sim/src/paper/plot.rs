@@ -28,16 +28,9 @@ pub(super) struct Panel {
 pub(super) struct Group {
     pub(super) who: &'static str,
     pub(super) colour: usize,
-    /// The figures are those of release 0.1, and the line is dashed.
-    pub(super) released: bool,
 }
 
 impl Group {
-    fn name(&self) -> String {
-        let when = if self.released { ", release 0.1" } else { "" };
-        format!("{}{when}", self.who)
-    }
-
     const fn colour(&self) -> &'static str {
         COLOURS[self.colour % COLOURS.len()]
     }
@@ -101,9 +94,9 @@ pub(super) fn figure(title: &str, groups: &[Group], panels: &[Panel]) -> String 
     );
     let mut x = GAP;
     for group in groups {
-        let name = group.name();
+        let name = group.who;
         polyline(&mut out, group, &[(x, 26.0), (x + 24.0, 26.0)]);
-        text(&mut out, (x + 30.0, 30.0), "start", &name);
+        text(&mut out, (x + 30.0, 30.0), "start", name);
         x += 50.0 + 6.0 * name.len() as f64;
     }
     text(
@@ -126,7 +119,7 @@ fn words(groups: &[Group], panels: &[Panel]) -> String {
     let mut out = String::new();
     for panel in panels {
         for (group, line) in groups.iter().zip(&panel.lines) {
-            let _never = write!(out, "{}, {}: ", panel.title, group.name());
+            let _never = write!(out, "{}, {}: ", panel.title, group.who);
             let points = line
                 .iter()
                 .map(|it| format!("{} among {}", it.value, it.nodes));
@@ -191,17 +184,11 @@ fn curve(out: &mut String, axes: &Axes, group: &Group, line: &[Point]) {
     for point in line {
         let ((x, y), value) = (corner(point), point.value);
         let (low, high) = (axes.y(value.low), axes.y(value.high));
-        if !group.released {
-            let _never = writeln!(
-                out,
-                r#"<path d="M{x:.1} {low:.1}V{high:.1}" stroke="{colour}"/><circle cx="{x:.1}" cy="{y:.1}" r="3.5" fill="{colour}"/>"#
-            );
-        }
-        // Only the first pair of lines is far enough apart for two rows of numbers.
-        if group.released && group.colour > 0 {
-            continue;
-        }
-        let y = if group.released { y - 7.0 } else { y + 15.0 };
+        let _never = writeln!(
+            out,
+            r#"<path d="M{x:.1} {low:.1}V{high:.1}" stroke="{colour}"/><circle cx="{x:.1}" cy="{y:.1}" r="3.5" fill="{colour}"/>"#
+        );
+        let y = y + 15.0;
         let label = number(value.median, usize::from(value.median < 20.0));
         let _never = writeln!(
             out,
@@ -214,10 +201,9 @@ fn polyline(out: &mut String, group: &Group, corners: &[(f64, f64)]) {
     let corners = corners.iter().map(|(x, y)| format!("{x:.1},{y:.1}"));
     let _never = writeln!(
         out,
-        r#"<polyline points="{}" fill="none" stroke="{}" stroke-width="1.5" stroke-dasharray="{}"/>"#,
+        r#"<polyline points="{}" fill="none" stroke="{}" stroke-width="1.5"/>"#,
         corners.collect::<Vec<_>>().join(" "),
-        group.colour(),
-        if group.released { "4 4" } else { "none" }
+        group.colour()
     );
 }
 

@@ -138,7 +138,6 @@ impl Relays {
         let groups = [0, 1].map(|load| Group {
             who: LOADS[load].name,
             colour: load,
-            released: false,
         });
         let panels = [DELAY, WORK].map(|measure| Panel {
             title: measure.0,

@@ -26,8 +26,6 @@ struct Measure {
     metric: &'static str,
     op: Op,
     limits: &'static [f64],
-    /// The medians that release 0.1 measured.
-    baseline_0_1: &'static [f64],
 }
 
 impl Measure {
@@ -37,7 +35,6 @@ impl Measure {
             metric,
             op,
             limits: &[],
-            baseline_0_1: &[],
         }
     }
 
@@ -45,21 +42,12 @@ impl Measure {
         Self { limits, ..self }
     }
 
-    const fn baseline_0_1(self, baseline_0_1: &'static [f64]) -> Self {
-        Self {
-            baseline_0_1,
-            ..self
-        }
-    }
-
     fn row(&self, part: Part, nodes: u32, played: &Played<'_>) -> Row {
         let column = SIZES.iter().position(|size| *size == nodes);
-        let of = |list: &[f64]| list.get(column?).copied();
-        let limit = of(self.limits);
-        let mut published = limit.map_or("-".to_owned(), |limit| {
+        let limit = column.and_then(|column| self.limits.get(column).copied());
+        let published = limit.map_or("-".to_owned(), |limit| {
             format!("{} {limit}", self.op.sign())
         });
-        published.extend(of(self.baseline_0_1).map(|value| format!(" (release 0.1: {value})")));
         let what = format!("{}, {nodes} nodes: {}", part.name(), self.what);
         played.asserted(
             &what,
@@ -80,12 +68,8 @@ const FIRST_TRY: Measure = Measure::new("arrived at first try", "first_try_rate"
 const DELIVERED: Measure = Measure::new("delivered", "delivery_rate", Op::AtLeast);
 
 const STRANGERS: &[Measure] = &[
-    DELAY
-        .limits(&[2.0, 3.0, 4.0, 5.0])
-        .baseline_0_1(&[2.3, 6.4, 13.5]),
-    BYTES
-        .limits(&[25.0, 35.0, 45.0, 60.0])
-        .baseline_0_1(&[153.0, 306.0, 472.0]),
+    DELAY.limits(&[2.0, 3.0, 4.0, 5.0]),
+    BYTES.limits(&[25.0, 35.0, 45.0, 60.0]),
     FIRST_TRY.limits(&[0.99, 0.98, 0.97, 0.93]),
     DELIVERED.limits(&[0.99; 4]),
     Measure::new("relays, mean", "relays_mean", Op::AtMost),
@@ -102,14 +86,10 @@ const REST: &[Measure] = &[
     Measure::new("B/s, computer in the ring", "bytes_per_s.open", Op::AtMost).limits(&[200.0; 4]),
     Measure::new("B/s, server", "bytes_per_s.server", Op::AtMost),
 ];
-/// No worse than in release 0.1: the limits are the ends of its 95 % intervals.
+/// The limits are the ends of the 95 % intervals of a network without a ring, which must cost friends nothing.
 const FRIENDS: &[Measure] = &[
-    DELAY
-        .limits(&[1.369, 1.369, 1.37])
-        .baseline_0_1(&[1.335, 1.362, 1.363]),
-    BYTES
-        .limits(&[3.119, 3.238, 3.373])
-        .baseline_0_1(&[3.016, 3.224, 3.364]),
+    DELAY.limits(&[1.369, 1.369, 1.37]),
+    BYTES.limits(&[3.119, 3.238, 3.373]),
     DELIVERED.limits(&[1.0, 1.0, 0.99992]),
 ];
 
@@ -159,23 +139,15 @@ struct Curve {
 }
 
 impl Curve {
-    /// The measured points, and those of release 0.1.
-    fn lines(&self) -> [Vec<Point>; 2] {
-        let now = |(nodes, row): &(u32, Row)| {
+    /// The measured points.
+    fn line(&self) -> Vec<Point> {
+        let point = |(nodes, row): &(u32, Row)| {
             Some(Point {
                 nodes: *nodes,
                 value: row.ours?,
             })
         };
-        let then = |(nodes, value): (u32, &f64)| Point {
-            nodes,
-            value: Estimate::exact(*value),
-        };
-        let baseline = SIZES.into_iter().zip(self.measure.baseline_0_1);
-        [
-            self.rows.iter().filter_map(now).collect(),
-            baseline.map(then).collect(),
-        ]
+        self.rows.iter().filter_map(point).collect()
     }
 }
 
@@ -231,7 +203,7 @@ impl Growth {
         rows.map(|(_, row)| row.clone()).collect()
     }
 
-    /// Delay and cost beside those of release 0.1, as an SVG document.
+    /// Delay and cost, as an SVG document.
     #[must_use]
     pub fn plot(&self) -> String {
         let of = |metric: &'static str| {
@@ -242,16 +214,13 @@ impl Growth {
         let panels = [DELAY, BYTES].map(|measure| Panel {
             title: measure.what,
             across: "nodes",
-            lines: of(measure.metric).flat_map(Curve::lines).collect(),
+            lines: of(measure.metric).map(Curve::line).collect(),
         });
-        let pair = |(colour, curve): (usize, &Curve)| {
-            [false, true].map(|released| Group {
-                who: curve.part.name(),
-                colour,
-                released,
-            })
+        let group = |(colour, curve): (usize, &Curve)| Group {
+            who: curve.part.name(),
+            colour,
         };
-        let groups: Vec<Group> = of(DELAY.metric).enumerate().flat_map(pair).collect();
+        let groups: Vec<Group> = of(DELAY.metric).enumerate().map(group).collect();
         figure("What changes when the network grows", &groups, &panels)
     }
 }

@@ -70,8 +70,8 @@ fn what_changes_with_size_is_drawn_with_every_figure_of_its_table() {
     };
     let rows = growth.rows();
     assert!(rows.iter().all(|row| row.ours.is_some()), "{rows:?}");
-    let limited = |row: &Row| row.published == "<= 25 (release 0.1: 153)" && row.holds.is_some();
-    assert!(rows.iter().any(limited) && picture.contains("472 among 3000"));
+    let limited = |row: &Row| row.published == "<= 25" && row.holds.is_some();
+    assert!(rows.iter().any(limited));
     let measured = rows.iter().filter(|row| row.what.contains("path, median"));
     assert!(
         measured.clone().count() == 4 && measured.clone().all(drawn),

@@ -141,7 +141,7 @@ pub(super) fn metric_names<'a>(runs: impl Iterator<Item = &'a Outcome>) -> Vec<&
     names
 }
 
-/// What became of the messages of all seeds. Outcomes of earlier releases do not say.
+/// What became of the messages of all seeds. `None` if none was planned.
 pub(super) fn account(seeds: &Seeds) -> Option<String> {
     let account = Account::sum(seeds.values().map(|outcome| &outcome.metrics));
     (account.planned() > 0).then(|| format!("Messages of all seeds: {account}."))

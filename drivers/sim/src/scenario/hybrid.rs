@@ -9,7 +9,7 @@ use super::model::Profile;
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct HybridOptions {
     pub(crate) policy: HybridPolicy,
-    /// The classes of the profiles that stay classical, like the nodes of earlier releases.
+    /// The classes of the profiles that stay classical.
     pub(crate) classical: Vec<String>,
 }
 

@@ -78,7 +78,7 @@ pub struct EngineOptions {
     pub fragments: bool,
     /// Whether nodes prefer hybrid encryption, as `tom node` does. Those that know no ports are always classical.
     pub hybrid: bool,
-    /// The share of nodes that know no ports, like those of release 0.2. They are chosen among the nodes that run no
+    /// The share of nodes that know no ports. They are chosen among the nodes that run no
     /// application.
     pub old: Chance,
     /// The access link of the nodes that run no application, if it differs from their profile's.

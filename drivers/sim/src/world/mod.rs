@@ -3,7 +3,7 @@
 //! A run depends only on its scenario, seed and schedule. An *event* is one input handled by a node.
 //! The world's own work, such as link timers and checks, is not counted.
 //!
-//! This loop of bare cores stays as it is, for released programs, radios and runs beyond 10,000 nodes. New models,
+//! This loop of bare cores is for radios and runs beyond 10,000 nodes. New models,
 //! tables and threads go to the loop of whole engines, [`crate::sim`].
 
 mod adverse;

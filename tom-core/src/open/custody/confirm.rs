@@ -41,7 +41,7 @@ enum Possession {
     /// It is asked only because a round asks it. If another holder has given it a copy, that holder waits for it.
     Unlikely,
     Likely,
-    /// It has none now, and has yet to answer for the mark. A node of release 0.6 does that even while it has the copy.
+    /// It has none now, and has yet to answer for the mark. A holder that lacks CUS-26 does that even while it has the copy.
     Deleted,
 }
 
@@ -196,7 +196,7 @@ impl Custody<'_> {
         counts.max().unwrap_or(0).max(in_doubt) as u32
     }
 
-    /// Whether a holder of an earlier release has had a recalled message. Spec CUS-22.
+    /// Whether a holder that lacks CUS-26 has had a recalled message. Spec CUS-22.
     pub(crate) fn is_recall_unverified(&self, id: MessageId) -> bool {
         (self.withdrawn).any(|it| it.id == Some(id) && it.unconfirmed.is_unverified)
     }
