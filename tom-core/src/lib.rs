@@ -138,7 +138,6 @@
 //! | [`link`] | an authenticated link over any packet medium, independent of the node |
 //! | [`radio`] | links over a shared radio channel, or a slow line with small packets |
 //! | [`wire`], [`crypto`] | the wire format and the cryptography, usable without a node |
-//! | [`bounded`] | containers of fixed capacity |
 //!
 //! The protocol's logic is private, with one folder per concern: `session` (end-to-end keys),
 //! `delivery` (the state of each message), `flow` (shares and windows), `routing` (the next hop), `neighbour` (HELLO, PING and
@@ -211,6 +210,7 @@ macro_rules! planted {
 mod macros;
 
 pub mod api;
+#[doc(hidden)]
 pub mod bounded;
 pub mod config;
 pub mod crypto;

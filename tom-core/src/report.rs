@@ -22,7 +22,7 @@ use crate::wire::{Handle, MessageId, Reference};
 
 /// How many attempts are reported per message: the first and the latest ones. Without an allocator, only the
 /// latest is reported.
-pub const ATTEMPTS_KEPT: usize = 4;
+pub(crate) const ATTEMPTS_KEPT: usize = 4;
 
 /// One transmission of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -251,7 +251,7 @@ impl OwnedInput {
     }
 
     /// Borrows this value as an [`Input`]. A datagram is copied to `copy`, because nodes decrypt in place.
-    pub fn as_input<'a>(&'a self, copy: &'a mut Vec<u8>) -> Input<'a> {
+    pub(crate) fn as_input<'a>(&'a self, copy: &'a mut Vec<u8>) -> Input<'a> {
         match *self {
             Self::Tick => Input::Tick,
             Self::Check(socket, remote, ref bytes) => check(socket, remote, bytes),

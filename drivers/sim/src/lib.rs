@@ -29,14 +29,10 @@
 //! |---|---|
 //! | [`sim`] | whole nodes under your own code |
 //! | [`scenario`], [`load`] | scenario files and their schedules |
-//! | [`run`], [`world`] | one run: nodes, links, external events |
-//! | [`engine`], [`draw`], [`time`] | the order of events; randomness; simulated time |
-//! | [`net`], [`adversary`], [`suite`] | network models; misbehaving nodes; cryptography |
-//! | [`check`] | invariants and metrics |
-//! | [`repro`], [`travel`], [`shrink`], [`tape`] | saving, debugging and shrinking failures; replaying real nodes |
-//! | [`tables`], [`trace`], [`report`] | results as tables; traces and reports |
-//! | [`oracle`] | validation against known results |
-//! | [`paper`] | comparison with published results |
+//! | [`run`], [`tables`] | one run and its outcome; results as tables |
+//! | [`draw`], [`time`], [`suite`] | randomness; simulated time; cryptography |
+//!
+//! The crate's README has a map of the other modules.
 //!
 //! Without the default feature `tools`, only [`sim`] remains, with the models and checks that it uses. That leaves out
 //! the command, and all that reads, plays, shrinks or reports scenario files.
@@ -54,35 +50,38 @@
     )
 )]
 
-pub mod adversary;
+mod adversary;
 mod cache;
-pub mod check;
+mod check;
 #[cfg(feature = "tools")]
+#[doc(hidden)]
 pub mod cli;
 pub mod draw;
+#[doc(hidden)]
 pub mod engine;
 #[cfg(feature = "tools")]
 mod hunt;
 #[cfg(feature = "tools")]
 pub mod load;
+#[doc(hidden)]
 pub mod net;
 #[cfg(feature = "tools")]
-pub mod oracle;
+mod oracle;
 #[cfg(feature = "tools")]
-pub mod paper;
+mod paper;
 #[cfg(feature = "tools")]
 mod parallel;
 #[cfg(feature = "tools")]
 mod play;
 #[cfg(feature = "tools")]
-pub mod report;
+mod report;
 #[cfg(feature = "tools")]
-pub mod repro;
+mod repro;
 #[cfg(feature = "tools")]
 pub mod run;
 pub mod scenario;
 #[cfg(feature = "tools")]
-pub mod shrink;
+mod shrink;
 pub mod sim;
 mod stats;
 #[cfg(feature = "tools")]
@@ -94,10 +93,11 @@ pub mod suite;
 #[cfg(feature = "tools")]
 pub mod tables;
 #[cfg(feature = "tools")]
+#[doc(hidden)]
 pub mod tape;
 pub mod time;
-pub mod trace;
+mod trace;
 #[cfg(feature = "tools")]
-pub mod travel;
+mod travel;
 #[cfg(feature = "tools")]
-pub mod world;
+mod world;

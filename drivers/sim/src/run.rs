@@ -12,10 +12,11 @@ use crate::scenario::model::{Assert, SuiteKind};
 use crate::scenario::{Action, Event, Plan, Scenario};
 use crate::suite::{Chosen, SimSuite};
 use crate::time::Time;
-use crate::world::{ChosenWorld, Item, Restores, Setup, Stop, World};
+use crate::world::{ChosenWorld, Item, Stop, World};
 
 pub use crate::check::wrong::Wrong;
 pub use crate::engine::either::QueueKind;
+pub use crate::world::{Restores, Setup};
 
 /// The result of the run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -301,7 +302,7 @@ pub(crate) fn play_world(
 }
 
 /// Fills in the outcome from a finished world.
-pub fn conclude<C: SimSuite, Q: Queue<Item>>(
+pub(crate) fn conclude<C: SimSuite, Q: Queue<Item>>(
     outcome: &mut Outcome,
     scenario: &Scenario,
     world: &mut World<C, Q>,

@@ -7,7 +7,7 @@ const RESAMPLES: usize = 2_000;
 
 /// A mean and its 95 % confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Interval {
+pub(crate) struct Interval {
     /// The mean.
     pub mean: f64,
     /// The lower end of the interval.
@@ -19,20 +19,20 @@ pub struct Interval {
 impl Interval {
     /// Whether the interval excludes 0, which makes a difference significant.
     #[must_use]
-    pub fn excludes_zero(&self) -> bool {
+    pub(crate) fn excludes_zero(&self) -> bool {
         self.low > 0.0 || self.high < 0.0
     }
 }
 
 /// The mean, or `None` if there are no values.
 #[must_use]
-pub fn mean(values: &[f64]) -> Option<f64> {
+pub(crate) fn mean(values: &[f64]) -> Option<f64> {
     (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)
 }
 
 /// The linearly interpolated quantile `q` (0 to 1) of sorted values, or `None` if there are none.
 #[must_use]
-pub fn quantile(sorted: &[f64], q: f64) -> Option<f64> {
+pub(crate) fn quantile(sorted: &[f64], q: f64) -> Option<f64> {
     let last = sorted.len().checked_sub(1)?;
     let at = q.clamp(0.0, 1.0) * last as f64;
     let below = *sorted.get(at as usize)?;
@@ -42,7 +42,7 @@ pub fn quantile(sorted: &[f64], q: f64) -> Option<f64> {
 
 /// The mean with a deterministic percentile bootstrap interval. `None` for fewer than two values.
 #[must_use]
-pub fn bootstrap(values: &[f64], name: &str) -> Option<Interval> {
+pub(crate) fn bootstrap(values: &[f64], name: &str) -> Option<Interval> {
     let mean_of_all = mean(values).filter(|_| values.len() > 1)?;
     let mut stream = Stream::new(0, &format!("bootstrap {name}"));
     let count = values.len() as u64;

@@ -4,7 +4,7 @@
 use crate::identity::PublicKey;
 
 /// The length of a SEAL's Noise prologue in bytes.
-pub const SEAL_PROLOGUE_LEN: usize = 9 + 1 + 1 + 4 + 1 + 32;
+pub(crate) const SEAL_PROLOGUE_LEN: usize = 9 + 1 + 1 + 4 + 1 + 32;
 
 /// The longest associated data of a DATA envelope, with a commit.
 const DATA_AAD_MAX: usize = 9 + 1 + 1 + 4 + 32 + 4 + 4 + 8;

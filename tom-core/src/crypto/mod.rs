@@ -14,6 +14,7 @@ pub mod kem;
 #[cfg(feature = "sim-suites")]
 #[doc(hidden)]
 pub mod memo;
+#[doc(hidden)]
 pub mod noise;
 mod portable;
 mod proof;
@@ -30,7 +31,7 @@ core::cfg_select! {
     }
 }
 
-pub use aad::{DataAad, SEAL_PROLOGUE_LEN, data_aad, seal_prologue};
+pub use aad::{DataAad, data_aad, seal_prologue};
 pub(crate) use backend::sha256;
 #[doc(hidden)]
 pub use proof::{ack_secret_bound, binding_sids, hedged_ephemeral, hybrid_agreement};
@@ -40,10 +41,6 @@ pub use tom1::Tom1;
 
 #[cfg(feature = "sim-suites")]
 pub use sealed::Sealed;
-
-/// Whether this build lets the simulator define its insecure suites. Cargo unifies features, so this is true for
-/// all that is built together with the simulator. A node uses such a suite only if its type names it.
-pub const SIM_SUITES: bool = cfg!(feature = "sim-suites");
 
 /// Turns the simulator's memo off for good, on every thread of this process. A driver calls this before it makes the
 /// keys of a real node. Simulations in the same process then take longer, and give the same results.

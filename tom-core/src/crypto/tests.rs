@@ -25,7 +25,7 @@ struct Handshake {
 
 const EXPIRY: u32 = 1_800_000_000;
 
-fn prologue(recipient: &PublicKey) -> [u8; SEAL_PROLOGUE_LEN] {
+fn prologue(recipient: &PublicKey) -> [u8; aad::SEAL_PROLOGUE_LEN] {
     seal_prologue(0x11, 2, EXPIRY, 0, recipient)
 }
 

@@ -25,6 +25,7 @@ mod dial;
 mod gate;
 pub mod packet;
 mod reject;
+#[doc(hidden)]
 pub mod rules;
 mod session;
 mod stamp;

@@ -30,7 +30,7 @@ pub const RESP_LEN: usize = 1 + 4 + 4 + 48 + MAC_LEN;
 /// The length of COOKIE in bytes.
 pub const COOKIE_LEN: usize = 1 + 4 + 16 + 1;
 /// The length of INIT2 in bytes.
-pub const INIT2_LEN: usize = INIT_LEN + 16 + 8;
+pub(crate) const INIT2_LEN: usize = INIT_LEN + 16 + 8;
 /// The number of bytes before the ciphertext in a DATA packet.
 pub const DATA_HEAD: usize = 1 + 4 + 4;
 /// The number of bytes that a DATA packet adds to a datagram.

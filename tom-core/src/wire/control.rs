@@ -16,7 +16,7 @@ use super::ids::Handle;
 use crate::error::DropReason;
 
 /// The most hops that a reachability probe travels.
-pub const MAX_REACH_TTL: u8 = 2;
+pub(crate) const MAX_REACH_TTL: u8 = 2;
 /// The distance in a REACH! that means "no route known".
 pub const REACH_UNKNOWN: u8 = 255;
 

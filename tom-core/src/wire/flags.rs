@@ -80,7 +80,7 @@ impl Flags {
     const CLASS: u8 = 0x30;
 
     /// The bits that must be zero.
-    pub const RESERVED: u8 = 0xC9;
+    pub(crate) const RESERVED: u8 = 0xC9;
 
     /// Flags of this class, with no other bit set.
     #[must_use]
@@ -90,7 +90,7 @@ impl Flags {
 
     /// The flags in a header byte; `None` when a reserved bit is set.
     #[must_use]
-    pub const fn from_byte(byte: u8) -> Option<Self> {
+    pub(crate) const fn from_byte(byte: u8) -> Option<Self> {
         if byte & Self::RESERVED == 0 {
             Some(Self(byte))
         } else {

@@ -25,7 +25,8 @@ pub use bytes::TooShort;
 pub use candidates::{Candidate, CandidateList, Candidates, MAX_CANDIDATES};
 pub(crate) use content::KIND;
 pub use content::{Content, ContentBody, ContentHead, ContentKind, References};
-pub use control::{Hello, MAX_REACH_TTL, Ping, Profile, REACH_UNKNOWN, ReachAnswer, ReachAsk};
+pub(crate) use control::MAX_REACH_TTL;
+pub use control::{Hello, Ping, Profile, REACH_UNKNOWN, ReachAnswer, ReachAsk};
 pub use describe::{
     Value, Visit, describe_check, describe_content, describe_datagram, describe_envelope,
 };

@@ -164,7 +164,7 @@ impl<'a> SealPayload<'a> {
     ///
     /// # Errors
     /// [`TooShort`] when `out` is too short.
-    pub fn emit_head(&self, out: &mut [u8]) -> Result<usize, TooShort> {
+    pub(crate) fn emit_head(&self, out: &mut [u8]) -> Result<usize, TooShort> {
         let mut w = Writer::new(out);
         self.write_head(&mut w)?;
         Ok(w.len())

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use tom_core::api::{DeliveryId, Outgoing};
 use tom_core::error::Refusal;
-use tom_core::identity::{Keys, PublicKey};
+use tom_core::identity::Keys;
 use tom_core::report::UnsettledMessage;
 use tom_core::time::Instant;
 use tom_core::wire::MessageId;
@@ -72,7 +72,7 @@ impl<K: Keys> Engine<K> {
     /// of its recipient. [`cancel`](Self::cancel) ends the wait.
     ///
     /// # Errors
-    /// The message can never be sent, or the recipient's [queue has stalled](Self::stalled_queue).
+    /// The message can never be sent, or the recipient's queue has stalled.
     #[doc(hidden)]
     pub fn send_or_wait(
         &mut self,
@@ -156,13 +156,6 @@ impl<K: Keys> Engine<K> {
     #[must_use]
     pub fn queues(&self) -> Option<Queues> {
         self.messenger.spool.get().map(Spool::describe)
-    }
-
-    /// An error that explains which queue is full, after [`send`](Self::send) has returned [`Refusal::Full`]. `None` if
-    /// there is no [spool](crate::Config::spool), or if this recipient's queue is draining, so that there will be room.
-    #[must_use]
-    pub fn stalled_queue(&self, now: Instant, to: &PublicKey) -> Option<RequestError> {
-        self.messenger.spool.stalled_queue(now, to)
     }
 
     /// How many received messages wait in the store and have not been handed over yet.

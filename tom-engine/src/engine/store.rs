@@ -17,13 +17,6 @@ impl<K: Keys> Engine<K> {
         self.messenger.base.node.settings().durable
     }
 
-    /// Whether a record with this key can still be restored: the node stores such records, and has had no input but the
-    /// clock and records of the same or lower kinds.
-    #[must_use]
-    pub fn may_restore(&self, key: StoreKey) -> bool {
-        self.messenger.base.outputs.is_stored(key) && self.messenger.records.is_in_turn(key)
-    }
-
     /// Says that the last run's time has certainly reached `time`, as a driver knows whose machine was not restarted
     /// since. Call it after [`clock`](Self::clock) and before [`restore`](Self::restore). Spec DRV-45.
     #[doc(hidden)]

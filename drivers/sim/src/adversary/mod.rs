@@ -25,7 +25,7 @@ use seen::Seen;
 
 /// An adversary's state.
 #[derive(Clone, Debug)]
-pub struct Adversary {
+pub(crate) struct Adversary {
     /// What the adversary has done so far.
     pub did: Did,
     behaviour: Behaviour,
@@ -39,7 +39,7 @@ pub struct Adversary {
 
 /// Counts of an adversary's actions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Did {
+pub(crate) struct Did {
     /// Envelopes accepted but not forwarded.
     pub swallowed: u64,
     /// Envelopes forwarded late.
@@ -56,7 +56,7 @@ pub struct Did {
 
 /// An adversary's reaction to a datagram.
 #[derive(Clone, Debug, Default)]
-pub struct Doing {
+pub(crate) struct Doing {
     /// The bytes to pass to the adversary's own core, if any.
     pub inward: Vec<u8>,
     /// The datagrams to send, each with its time and link.
@@ -132,7 +132,7 @@ impl Draws<'_> {
 impl Adversary {
     /// Creates an adversary with this behaviour.
     #[must_use]
-    pub fn new(behaviour: Behaviour, now: Time) -> Self {
+    pub(crate) fn new(behaviour: Behaviour, now: Time) -> Self {
         Self {
             behaviour,
             did: Did::default(),

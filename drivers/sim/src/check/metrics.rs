@@ -15,7 +15,7 @@ const TAIL: Span = Span::from_secs(30);
 
 /// The totals of a run that metrics are computed from.
 #[derive(Clone, Debug, Default)]
-pub struct Figures {
+pub(crate) struct Figures {
     /// The number of nodes.
     pub nodes: u32,
     /// How long the run lasted.
@@ -53,7 +53,7 @@ impl Figures {
 
 /// Bytes that went over links.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct OnLinks {
+pub(crate) struct OnLinks {
     /// All bytes, including link overhead.
     pub all: u64,
     /// The bytes of the links' own handshakes and keep-alives.
@@ -71,7 +71,11 @@ pub struct Judged {
 
 /// Evaluates each metric assertion, in order. Situations are judged over a whole sweep instead.
 #[must_use]
-pub fn judge(scenario: &Scenario, checks: &Checks, figures: &Figures) -> Vec<(Judged, bool)> {
+pub(crate) fn judge(
+    scenario: &Scenario,
+    checks: &Checks,
+    figures: &Figures,
+) -> Vec<(Judged, bool)> {
     let mut judged = Vec::new();
     for assert in &scenario.assert {
         let Assert::Metric {
@@ -136,7 +140,7 @@ impl Checks {
     /// A figure over the messages of one traffic class (or all) accepted in a window. `None`: there
     /// is nothing to measure.
     #[must_use]
-    pub fn figure(
+    pub(crate) fn figure(
         &self,
         metric: Metric,
         class: Option<u16>,
@@ -216,7 +220,7 @@ impl Checks {
     /// The share of the messages accepted in a window that applications confirmed. Messages that
     /// could not arrive, or that a restore erased at either end, do not count.
     #[must_use]
-    pub fn taken_rate(&self, (from, to): (Time, Time)) -> Option<f64> {
+    pub(crate) fn taken_rate(&self, (from, to): (Time, Time)) -> Option<f64> {
         let counts = |told: &&Told| {
             (from..to).contains(&told.accepted)
                 && self.is_fair(told, Metric::DeliveryRate, &Figures::default())

@@ -15,35 +15,35 @@ mod proofs;
 mod read;
 mod spent;
 mod tally;
-pub mod truth;
+pub(crate) mod truth;
 mod wire;
 pub(crate) mod wrong;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use tom_core::api::{DeliveryId, Event, Incoming, MessageState, Verdict};
-use tom_core::error::{DropReason, Refusal};
-use tom_core::wire::{Handle, MessageId, Reference};
+use tom_core::error::Refusal;
+use tom_core::wire::{Handle, MessageId};
 
 use crate::time::{Span, Time};
 
-pub use crate::scenario::names::{Invariant, Metric, Situation};
+pub(crate) use crate::scenario::names::{Invariant, Metric, Situation};
 pub(crate) use account::Account;
-pub use metrics::{Figures, Judged, OnLinks, judge};
+pub(crate) use metrics::{Figures, Judged, OnLinks, judge};
 pub(crate) use metrics::{quantile, window_of};
 pub(crate) use pace::EVERY;
 pub(crate) use read::Opening;
-pub use spent::{Spent, Upkeep};
-pub use tally::Tally;
-pub use truth::{Fate, Told};
-pub use wire::Own;
+pub(crate) use spent::{Spent, Upkeep};
+pub(crate) use tally::Tally;
+pub(crate) use truth::{Fate, Told};
+pub(crate) use wire::Own;
 pub(crate) use wire::carried;
 
 /// The shortest payload: a marker, the message's number and a check value.
-pub const PAYLOAD_LEAST: usize = 16;
+pub(crate) const PAYLOAD_LEAST: usize = 16;
 
 /// The clock skew that the core tolerates by default.
-pub const SKEW: Span = Span::from_secs(300);
+pub(crate) const SKEW: Span = Span::from_secs(300);
 
 /// An expiry is reported at most one housekeeping interval late.
 const END_TOLD_WITHIN: Span = Span::from_secs(90);
@@ -68,7 +68,7 @@ pub struct Violation {
 
 /// The state of all checks in a run.
 #[derive(Clone, Debug)]
-pub struct Checks {
+pub(crate) struct Checks {
     pub(crate) truth: truth::Truth,
     proofs: proofs::Proofs,
     wire: wire::Wire,
@@ -93,7 +93,12 @@ pub struct Checks {
 impl Checks {
     /// Creates the checks for a run of this size.
     #[must_use]
-    pub fn new(seed: u64, nodes: u32, messages: usize, converge_within: Option<Span>) -> Self {
+    pub(crate) fn new(
+        seed: u64,
+        nodes: u32,
+        messages: usize,
+        converge_within: Option<Span>,
+    ) -> Self {
         Self {
             truth: truth::Truth::new(nodes, messages),
             proofs: proofs::Proofs::default(),
@@ -113,12 +118,12 @@ impl Checks {
 
     /// The first invariant that did not hold.
     #[must_use]
-    pub const fn broken(&self) -> Option<&Violation> {
+    pub(crate) const fn broken(&self) -> Option<&Violation> {
         self.broken.as_ref()
     }
 
     /// Every message of the run, in the order of their numbers, which start at 1.
-    pub fn told(&self) -> impl Iterator<Item = &Told> {
+    pub(crate) fn told(&self) -> impl Iterator<Item = &Told> {
         self.truth.all()
     }
 
@@ -128,7 +133,7 @@ impl Checks {
     }
 
     /// Records a violation. Only the first one is kept.
-    pub fn violate(&mut self, invariant: Invariant, at: Time, node: u32, what: String) {
+    pub(crate) fn violate(&mut self, invariant: Invariant, at: Time, node: u32, what: String) {
         self.violate_about(invariant, at, node, what, None);
     }
 
@@ -297,17 +302,5 @@ impl Checks {
             );
             self.violate_about(Invariant::Converges, now, node, what, Some(number));
         }
-    }
-
-    /// The number of drops with this reason.
-    #[must_use]
-    pub fn drops(&self, reason: DropReason) -> u64 {
-        self.tally.drops(reason)
-    }
-
-    /// Whether `node` is the original sender of the envelope with this reference.
-    #[must_use]
-    pub fn knows(&self, node: u32, reference: Reference) -> bool {
-        self.proofs.knows(node, reference)
     }
 }

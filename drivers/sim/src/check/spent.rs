@@ -11,7 +11,7 @@ const GOSSIP: usize = 17;
 
 /// Bytes by purpose, including headers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Spent {
+pub(crate) struct Spent {
     /// Handshakes that open links, and packets that close them.
     pub dials: u64,
     /// Keeping links alive.
@@ -77,19 +77,19 @@ impl Spent {
 
     /// The bytes of envelopes.
     #[must_use]
-    pub fn envelopes(&self) -> u64 {
+    pub(crate) fn envelopes(&self) -> u64 {
         let at = usize::from(FrameType::Envelope.code());
         self.frames.get(at).copied().unwrap_or(0)
     }
 
     /// All bytes except those of envelopes.
     #[must_use]
-    pub fn upkeep(&self) -> u64 {
+    pub(crate) fn upkeep(&self) -> u64 {
         self.dials + self.keep_alive + self.frames.iter().sum::<u64>() - self.envelopes()
     }
 
     /// The bytes for each purpose, by name.
-    pub fn by_name(&self) -> impl Iterator<Item = (&'static str, u64)> + '_ {
+    pub(crate) fn by_name(&self) -> impl Iterator<Item = (&'static str, u64)> + '_ {
         let links = [("dials", self.dials), ("keep-alive", self.keep_alive)];
         let frames = NAMES.iter().copied().zip(self.frames);
         links.into_iter().chain(frames).filter(|(_, sum)| *sum > 0)
@@ -140,7 +140,7 @@ const NAMES: [&str; TYPES] = [
 
 /// Maintenance cost and uptime.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Upkeep {
+pub(crate) struct Upkeep {
     /// All bytes except those of envelopes. In a run without traffic those are probes, and count too.
     pub bytes: u64,
     /// The total uptime of all nodes.
@@ -152,7 +152,7 @@ pub struct Upkeep {
 impl Upkeep {
     /// The difference from an earlier value.
     #[must_use]
-    pub const fn since(self, before: Self) -> Self {
+    pub(crate) const fn since(self, before: Self) -> Self {
         Self {
             bytes: self.bytes.saturating_sub(before.bytes),
             up: Span(self.up.0.saturating_sub(before.up.0)),
@@ -162,7 +162,7 @@ impl Upkeep {
 
     /// Converts a count to a rate per node and second. `None` if no node was up.
     #[must_use]
-    pub fn rate(self, sum: u64) -> Option<f64> {
+    pub(crate) fn rate(self, sum: u64) -> Option<f64> {
         (self.up > Span::ZERO).then(|| sum as f64 * 1e9 / self.up.0 as f64)
     }
 }

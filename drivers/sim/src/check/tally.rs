@@ -11,7 +11,7 @@ use crate::time::Time;
 
 /// The counters of a run.
 #[derive(Clone, Debug, Default)]
-pub struct Tally {
+pub(crate) struct Tally {
     /// Messages accepted by their senders.
     pub sent: u64,
     /// Messages refused by their senders' nodes.
@@ -86,7 +86,7 @@ impl Tally {
 
     /// How often a situation occurred, and when it first did.
     #[must_use]
-    pub fn seen(&self, situation: Situation) -> Option<(u64, Time)> {
+    pub(crate) fn seen(&self, situation: Situation) -> Option<(u64, Time)> {
         self.seen.get(&situation).copied()
     }
 
@@ -98,7 +98,8 @@ impl Tally {
 
     /// The number of drops with this reason.
     #[must_use]
-    pub fn drops(&self, reason: DropReason) -> u64 {
+    #[cfg(test)]
+    pub(crate) fn drops(&self, reason: DropReason) -> u64 {
         self.drops.get(&reason.code()).copied().unwrap_or(0)
     }
 

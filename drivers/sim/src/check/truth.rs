@@ -13,7 +13,7 @@ use crate::time::{Span, Time};
 
 /// What is true of one message, and what its sender was told.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Told {
+pub(crate) struct Told {
     /// The message's number in the run, from 1.
     pub number: u32,
     /// The sender.
@@ -61,7 +61,7 @@ pub struct Told {
 
 /// What became of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Fate {
+pub(crate) enum Fate {
     /// Delivered, and its sender knows.
     Proven,
     /// Delivered, and its sender does not know (yet).
@@ -75,7 +75,7 @@ pub enum Fate {
 impl Told {
     /// Creates the entry for a message that has just been accepted.
     #[must_use]
-    pub const fn new(number: u32, from: u32, to: u32, id: MessageId) -> Self {
+    pub(crate) const fn new(number: u32, from: u32, to: u32, id: MessageId) -> Self {
         Self {
             number,
             from,
@@ -104,7 +104,7 @@ impl Told {
 
     /// What had become of the message by `now`.
     #[must_use]
-    pub fn fate(&self, now: Time) -> Fate {
+    pub(crate) fn fate(&self, now: Time) -> Fate {
         match (self.delivered, self.proven) {
             (_, Some(_)) => Fate::Proven,
             (Some(_), None) => Fate::Unproven,

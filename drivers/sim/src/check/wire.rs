@@ -15,7 +15,7 @@ use crate::time::{Span, Time};
 
 /// An envelope as it leaves its original sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Own {
+pub(crate) struct Own {
     /// The envelope's reference.
     pub reference: Reference,
     /// The commitment that a proof of the envelope must open.

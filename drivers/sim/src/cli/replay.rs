@@ -89,7 +89,7 @@ impl Again {
             });
         }
         debug_assert!(MAGIC.starts_with("tom-sim repro"), "one name");
-        let (mut repro, plan) = Repro::read_with_plan(&text, &path.display().to_string())?;
+        let (mut repro, plan) = Repro::read(&text, &path.display().to_string())?;
         if let (Some(suite), None) = (suite, plan.engine) {
             Arc::make_mut(&mut repro.scenario).scenario.suite = suite;
         }

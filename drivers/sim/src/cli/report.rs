@@ -7,7 +7,7 @@ use anyhow::{Context, bail, ensure};
 
 use super::output::Output;
 use super::say;
-use crate::report::{Runs, families, markdown_of, read, sheet_of};
+use crate::report::{Runs, families, markdown, read, sheet};
 use crate::scenario::error::did_you_mean;
 
 #[derive(Debug, clap::Args)]
@@ -43,9 +43,9 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     let against = against.transpose()?;
     check_metrics(&runs, &args.metrics)?;
     let text = if args.markdown {
-        markdown_of(&runs, against.as_ref(), &args.metrics)
+        markdown(&runs, against.as_ref(), &args.metrics)
     } else {
-        sheet_of(&runs, against.as_ref(), &args.metrics)
+        sheet(&runs, against.as_ref(), &args.metrics)
     };
     match &args.out {
         Some(path) => args.output.write(path, &text)?,

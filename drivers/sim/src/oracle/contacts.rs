@@ -14,7 +14,7 @@ use crate::engine::{Key, Queue, Wheel, World, run};
 use crate::time::{Span, Time};
 
 /// The trace of 236 people in a school.
-pub const FILE: &str = "school.events.txt.gz";
+pub(crate) const FILE: &str = "school.events.txt.gz";
 const ORACLE: &str = "school contacts";
 
 /// How long it takes to hand a message over: next to nothing.
@@ -22,7 +22,7 @@ const HAND_OVER: Span = Span(1);
 
 /// The routing strategy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Routing {
+pub(crate) enum Routing {
     /// A node passes a message to everyone it meets.
     Epidemic,
     /// A node passes a message only to its recipient.
@@ -34,7 +34,7 @@ pub enum Routing {
 
 /// The result of running a trace.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Outcome {
+pub(crate) struct Outcome {
     /// How many messages there were.
     pub messages: usize,
     /// How many messages reached their recipients.
@@ -47,7 +47,7 @@ pub struct Outcome {
 
 /// Why a trace could not be read.
 #[derive(Debug, thiserror::Error)]
-pub enum TraceError {
+pub(crate) enum TraceError {
     /// The file could not be read or unpacked.
     #[error(transparent)]
     Read(#[from] std::io::Error),
@@ -76,7 +76,7 @@ enum Event {
 
 /// A trace of meetings and messages, in the form of the ONE's external events.
 #[derive(Clone, Debug)]
-pub struct Trace {
+pub(crate) struct Trace {
     events: Vec<(Time, Event)>,
     people: u32,
     messages: usize,
@@ -145,7 +145,7 @@ impl Trace {
     /// # Errors
     ///
     /// The file is unreadable or invalid.
-    pub fn read(path: &Path) -> Result<Self, TraceError> {
+    pub(crate) fn read(path: &Path) -> Result<Self, TraceError> {
         let mut text = String::new();
         GzDecoder::new(std::fs::File::open(path)?).read_to_string(&mut text)?;
         Self::parse(&text)
@@ -157,7 +157,7 @@ impl Trace {
     /// # Errors
     ///
     /// At the first line that is none of these.
-    pub fn parse(text: &str) -> Result<Self, TraceError> {
+    pub(crate) fn parse(text: &str) -> Result<Self, TraceError> {
         let mut events = Vec::new();
         for (number, line) in (1..).zip(text.lines()) {
             if !line.trim().is_empty() {
@@ -179,7 +179,7 @@ impl Trace {
 
     /// Runs the trace with this routing strategy.
     #[must_use]
-    pub fn run(&self, routing: Routing) -> Outcome {
+    pub(crate) fn run(&self, routing: Routing) -> Outcome {
         let mut queue = Wheel::default();
         for (sequence, &(time, event)) in (0..).zip(&self.events) {
             queue.push(Key::new(time, 0, sequence), event);

@@ -3,20 +3,20 @@
 //! The results come from theory or from other simulators. They are reproduced with the same event queue
 //! as a real run.
 
-pub mod contacts;
-pub mod gossip;
-pub mod kademlia;
-pub mod percolation;
+pub(crate) mod contacts;
+pub(crate) mod gossip;
+pub(crate) mod kademlia;
+pub(crate) mod percolation;
 
 use std::fmt;
 use std::path::{Path, PathBuf};
 
 /// The variable that names the directory with real inputs.
-pub const DATA_VARIABLE: &str = "TOM_SIM_DATA";
+pub(crate) const DATA_VARIABLE: &str = "TOM_SIM_DATA";
 
 /// One known result beside the measured one.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Row {
+pub(crate) struct Row {
     /// What is reproduced.
     pub oracle: &'static str,
     /// The case that this row measures.
@@ -36,7 +36,7 @@ pub struct Row {
 impl Row {
     /// Creates a row for a result that was measured.
     #[must_use]
-    pub fn new(
+    pub(crate) fn new(
         oracle: &'static str,
         case: impl Into<String>,
         published: f64,
@@ -72,7 +72,7 @@ impl Row {
 
 /// Whether to run a check in full, or in a size that suits a test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Effort {
+pub(crate) enum Effort {
     /// Fewer nodes and fewer runs, wider bands.
     Small,
     /// The size at which the known results were measured.
@@ -81,13 +81,13 @@ pub enum Effort {
 
 /// The directory with real inputs, if the environment names one.
 #[must_use]
-pub fn data_dir() -> Option<PathBuf> {
+pub(crate) fn data_dir() -> Option<PathBuf> {
     std::env::var_os(DATA_VARIABLE).map(PathBuf::from)
 }
 
 /// Reproduces all known results. Those that need a file in `data` are not measured if the file is missing.
 #[must_use]
-pub fn oracles(data: Option<&Path>) -> Vec<Row> {
+pub(crate) fn oracles(data: Option<&Path>) -> Vec<Row> {
     let mut rows = percolation::rows(Effort::Whole);
     rows.extend(gossip::rows(Effort::Whole));
     rows.extend(kademlia::rows(Effort::Whole));
@@ -97,7 +97,7 @@ pub fn oracles(data: Option<&Path>) -> Vec<Row> {
 
 /// Displays rows as a table.
 #[derive(Clone, Copy, Debug)]
-pub struct Table<'a>(pub &'a [Row]);
+pub(crate) struct Table<'a>(pub &'a [Row]);
 
 impl fmt::Display for Table<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -10,7 +10,7 @@ use crate::scenario::model::Op;
 
 /// A claim about ToM, which a group of rows tests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Claim {
+pub(crate) enum Claim {
     /// How many lookups succeed.
     LookUp,
     /// What arrives in the minute after many nodes are gone at once.
@@ -37,7 +37,7 @@ pub enum Claim {
 
 impl Claim {
     /// All claims, in the order of the table.
-    pub const ALL: [Self; 11] = [
+    pub(crate) const ALL: [Self; 11] = [
         Self::LookUp,
         Self::Crash,
         Self::Churn,
@@ -53,7 +53,7 @@ impl Claim {
 
     /// The name as it is written.
     #[must_use]
-    pub const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::LookUp => "look-up",
             Self::Crash => "crash",
@@ -72,7 +72,7 @@ impl Claim {
 
 /// The size of the simulated networks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Extent {
+pub(crate) enum Extent {
     /// Up to 10,000 nodes.
     Usual,
     /// Up to 30,000 nodes.
@@ -83,7 +83,7 @@ pub enum Extent {
 ///
 /// # Errors
 /// One of the scenarios is invalid.
-pub fn rows(
+pub(crate) fn rows(
     claim: Claim,
     extent: Extent,
     seeds: &Seeds,

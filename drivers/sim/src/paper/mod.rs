@@ -14,14 +14,14 @@ mod size;
 
 use std::fmt;
 
-pub use claims::{Claim, Extent, rows};
-pub use play::Seeds;
-pub use size::Growth;
+pub(crate) use claims::{Claim, Extent, rows};
+pub(crate) use play::Seeds;
+pub(crate) use size::Growth;
 pub(crate) use size::Part;
 
 /// One claim.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Row {
+pub(crate) struct Row {
     /// What is measured.
     pub what: String,
     /// The published result and its source.
@@ -39,7 +39,7 @@ pub struct Row {
 
 /// A median and its confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Estimate {
+pub(crate) struct Estimate {
     /// The median over seeds.
     pub median: f64,
     /// The lower end of the 95 % confidence interval.
@@ -51,7 +51,7 @@ pub struct Estimate {
 impl Estimate {
     /// An estimate of a value that does not depend on the seed.
     #[must_use]
-    pub const fn exact(value: f64) -> Self {
+    pub(crate) const fn exact(value: f64) -> Self {
         Self {
             median: value,
             low: value,
@@ -73,7 +73,7 @@ impl fmt::Display for Estimate {
 
 /// Displays rows as a table.
 #[derive(Clone, Copy, Debug)]
-pub struct Table<'a>(pub &'a [Row]);
+pub(crate) struct Table<'a>(pub &'a [Row]);
 
 impl fmt::Display for Table<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

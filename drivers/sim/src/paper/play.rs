@@ -6,13 +6,13 @@ use std::path::Path;
 use super::{Estimate, Row};
 use crate::draw::Stream;
 use crate::load::Loaded;
-use crate::report::quantile;
 use crate::run::{Outcome, QueueKind, Verdict, run};
 use crate::scenario::ScenarioError;
 use crate::scenario::model::Op;
+use crate::stats::quantile;
 
 /// The seeds of each row, both ends included.
-pub type Seeds = RangeInclusive<u64>;
+pub(crate) type Seeds = RangeInclusive<u64>;
 
 /// The number of bootstrap resamples.
 const RESAMPLES: usize = 2_000;

@@ -2,7 +2,7 @@
 
 use super::play::{File, Played, Seeds, file};
 use super::plot::{Group, Panel, Point, figure};
-use super::{Estimate, Extent, Row};
+use super::{Extent, Row};
 use crate::scenario::ScenarioError;
 use crate::scenario::model::Op;
 
@@ -126,7 +126,7 @@ impl Part {
 
 /// How the metrics change as the network grows.
 #[derive(Debug)]
-pub struct Growth {
+pub(crate) struct Growth {
     curves: Vec<Curve>,
 }
 
@@ -156,7 +156,7 @@ impl Growth {
     ///
     /// # Errors
     /// A scenario is invalid.
-    pub fn measure(extent: Extent, seeds: &Seeds) -> Result<Self, ScenarioError> {
+    pub(crate) fn measure(extent: Extent, seeds: &Seeds) -> Result<Self, ScenarioError> {
         Self::select(&[], &[], extent, seeds)
     }
 
@@ -198,14 +198,14 @@ impl Growth {
 
     /// The rows of the table.
     #[must_use]
-    pub fn rows(&self) -> Vec<Row> {
+    pub(crate) fn rows(&self) -> Vec<Row> {
         let rows = self.curves.iter().flat_map(|curve| &curve.rows);
         rows.map(|(_, row)| row.clone()).collect()
     }
 
     /// Delay and cost, as an SVG document.
     #[must_use]
-    pub fn plot(&self) -> String {
+    pub(crate) fn plot(&self) -> String {
         let of = |metric: &'static str| {
             self.curves
                 .iter()

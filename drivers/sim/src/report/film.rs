@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::check::Told;
 use crate::play::{Played, Run};
-use crate::run::{Outcome, Progress, QueueKind, plan_of, play_world, run_plan};
+use crate::run::{Outcome, Progress, QueueKind, play_world, run_plan};
 use crate::scenario::{Plan, Scenario, Schedule};
 use crate::sim::Sim;
 use crate::time::Time;
@@ -14,7 +14,7 @@ use crate::world::Setup;
 
 /// A recorded run.
 #[derive(Clone, Debug)]
-pub struct Film {
+pub(crate) struct Film {
     /// The result of the run.
     pub outcome: Outcome,
     /// What was simulated.
@@ -33,7 +33,7 @@ pub struct Film {
 
 /// One node of a film.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FilmNode {
+pub(crate) struct FilmNode {
     /// The class of the node's profile.
     pub class: String,
     /// Whether the node forwards for others.
@@ -42,14 +42,8 @@ pub struct FilmNode {
     pub point: Option<(i64, i64)>,
 }
 
-/// Runs a setup and keeps the latest facts, up to a limit. There is a film even after a panic, but not
-/// if the world could not be built.
-#[must_use]
-pub fn watch(setup: &Setup, queue: QueueKind, most: usize) -> (Outcome, Option<Film>) {
-    watch_cores(setup, &plan_of(setup), queue, Trace::new(most), &|_| {})
-}
-
-/// Like [`watch`], for any run. Where the limit is reached, packets make room before the rest of the story does.
+/// Plays a run and keeps the latest facts, up to a limit. There is a film even after a panic, but not
+/// if the world could not be built. Where the limit is reached, packets make room before the rest of the story does.
 pub(crate) fn watch_run(
     run: &Run,
     queue: QueueKind,
@@ -69,7 +63,7 @@ pub(crate) fn watch_run(
     (played, film)
 }
 
-fn watch_cores(
+pub(super) fn watch_cores(
     setup: &Setup,
     plan: &Plan,
     queue: QueueKind,

@@ -6,7 +6,7 @@ use super::film::Film;
 use crate::scenario::model::Shape;
 
 /// The side length of the square map.
-pub const SIDE: u32 = 10_000;
+pub(crate) const SIDE: u32 = 10_000;
 /// Room between the nodes and the square's sides.
 const RIM: f64 = 300.0;
 /// This many nodes fit on a ring before another one is drawn around it.
@@ -14,7 +14,7 @@ const RING: usize = 160;
 
 /// A position on the map for each node.
 #[must_use]
-pub fn places(film: &Film) -> Vec<(u32, u32)> {
+pub(crate) fn places(film: &Film) -> Vec<(u32, u32)> {
     let given: Option<Vec<(f64, f64)>> = film
         .nodes
         .iter()

@@ -15,14 +15,8 @@ use crate::stats::bootstrap;
 /// The number of failed seeds listed per scenario.
 const MOST_FAILED: usize = 10;
 
-/// The report in GitHub's Markdown.
-#[must_use]
-pub fn markdown(runs: &Runs, against: Option<&Runs>) -> String {
-    markdown_of(runs, against, &[])
-}
-
-/// Like [`markdown`], and lists these metrics across the values of `--set`.
-pub(crate) fn markdown_of(runs: &Runs, against: Option<&Runs>, listed: &[String]) -> String {
+/// The report in GitHub's Markdown. It lists these metrics across the values of `--set`.
+pub(crate) fn markdown(runs: &Runs, against: Option<&Runs>, listed: &[String]) -> String {
     let mut out = String::from("| scenario | suite | seeds |");
     for verdict in VERDICTS {
         let _never = write!(out, " {} |", word(verdict));

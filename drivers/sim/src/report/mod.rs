@@ -16,18 +16,13 @@ mod plot;
 mod sheet;
 mod words;
 
-pub use crate::stats::{Interval, bootstrap, mean, quantile};
 pub(crate) use across::families;
-pub(crate) use film::watch_run;
-pub use film::{Film, FilmNode, watch};
-pub use layout::{SIDE, places};
-pub use markdown::markdown;
-pub(crate) use markdown::markdown_of;
-pub use outcomes::{Runs, Unread, Why, read};
-pub use page::page;
-pub use perfetto::perfetto;
-pub use sheet::sheet;
-pub(crate) use sheet::{came_up, sheet_of, shown, without_unit};
+pub(crate) use film::{Film, watch_run};
+pub(crate) use markdown::markdown;
+pub(crate) use outcomes::{Runs, read};
+pub(crate) use page::page;
+pub(crate) use perfetto::perfetto;
+pub(crate) use sheet::{came_up, sheet, shown, without_unit};
 
 #[cfg(test)]
 mod tests;

@@ -7,7 +7,7 @@ use crate::run::Outcome;
 
 /// Outcomes by scenario and suite, then by seed.
 #[derive(Clone, Debug, Default)]
-pub struct Runs {
+pub(crate) struct Runs {
     /// The name of the outcomes' source.
     pub name: String,
     /// The outcomes by scenario and suite, then by seed.
@@ -17,7 +17,7 @@ pub struct Runs {
 /// An unreadable file, or a line that is not an outcome.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}{}: {why}", file.display(), line.map(|line| format!(":{line}")).unwrap_or_default())]
-pub struct Unread {
+pub(crate) struct Unread {
     /// The file.
     pub file: PathBuf,
     /// The line number, from 1, if the problem is in one line.
@@ -28,7 +28,7 @@ pub struct Unread {
 
 /// What is wrong with a file or a line.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Why {
+pub(crate) enum Why {
     /// The file cannot be read.
     #[error("cannot be read: {0}")]
     Io(String),
@@ -56,7 +56,7 @@ pub enum Why {
 /// # Errors
 /// The first invalid line. With `skip`, invalid lines are returned with the result, and only an unreadable or empty
 /// input is an error.
-pub fn read(path: &Path, skip: bool) -> Result<(Runs, Vec<Unread>), Unread> {
+pub(crate) fn read(path: &Path, skip: bool) -> Result<(Runs, Vec<Unread>), Unread> {
     let mut runs = Runs {
         name: path.display().to_string(),
         ..Runs::default()

@@ -36,7 +36,7 @@ const SCRIPT: &str = concat!(
 ///
 /// # Errors
 /// The run cannot be written as JSON.
-pub fn page(film: &Film) -> serde_json::Result<String> {
+pub(crate) fn page(film: &Film) -> serde_json::Result<String> {
     let data = json_in_script(&serde_json::to_string(&Data::of(film))?);
     let title = format!("{} seed {}", film.outcome.scenario, film.outcome.seed);
     let title = escape(&title);

@@ -50,7 +50,7 @@ struct File<'a> {
 ///
 /// # Errors
 /// The run cannot be written as JSON.
-pub fn perfetto(film: &Film) -> serde_json::Result<String> {
+pub(crate) fn perfetto(film: &Film) -> serde_json::Result<String> {
     let mut out = Out::default();
     messages(film, &mut out);
     facts(film, &mut out);

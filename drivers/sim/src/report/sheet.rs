@@ -22,14 +22,8 @@ const MOST_FAILED: usize = 50;
 /// The runs of one scenario with one suite, by seed.
 pub(super) type Seeds = BTreeMap<u64, Outcome>;
 
-/// Renders a report as a self-contained HTML page.
-#[must_use]
-pub fn sheet(runs: &Runs, against: Option<&Runs>) -> String {
-    sheet_of(runs, against, &[])
-}
-
-/// Like [`sheet`], and plots these metrics across the values of `--set`.
-pub(crate) fn sheet_of(runs: &Runs, against: Option<&Runs>, plotted: &[String]) -> String {
+/// Renders a report as a self-contained HTML page. It plots these metrics across the values of `--set`.
+pub(crate) fn sheet(runs: &Runs, against: Option<&Runs>, plotted: &[String]) -> String {
     let mut body = String::new();
     overview(&mut body, runs, against);
     for family in families(runs, plotted) {

@@ -5,14 +5,20 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use super::{
-    Film, Interval, Runs, Why, bootstrap, markdown, page, perfetto, places, quantile, read, sheet,
-    watch,
-};
+use super::film::watch_cores;
+use super::layout::{SIDE, places};
+use super::outcomes::Why;
+use super::{Film, Runs, markdown, page, perfetto, read, sheet};
 use crate::net::latency::Table;
-use crate::run::{Outcome, QueueKind, Verdict, Wrong, run};
+use crate::run::{Outcome, QueueKind, Verdict, Wrong, plan_of, run};
 use crate::scenario::{Files, expand, parse};
+use crate::stats::{Interval, bootstrap, quantile};
+use crate::trace::Trace;
 use crate::world::Setup;
+
+fn watch(setup: &Setup, queue: QueueKind, most: usize) -> (Outcome, Option<Film>) {
+    watch_cores(setup, &plan_of(setup), queue, Trace::new(most), &|_| {})
+}
 
 const NASTY: &str = "</script><img src=x> \"quoted\" 'n' {{script}} | `x`\u{2028}";
 
@@ -192,7 +198,7 @@ fn nodes_of_a_plane_are_drawn_where_they_are() {
     let (_, film) = watch(&setup, QueueKind::Wheel, 10);
     let film = film.expect("a film");
     assert!(film.nodes.iter().all(|node| node.point.is_some()));
-    let side = super::SIDE;
+    let side = SIDE;
     assert!(places(&film).iter().all(|(x, y)| *x < side && *y < side));
 }
 
@@ -300,7 +306,7 @@ fn runs(seeds: u64, more: f64) -> Runs {
 #[test]
 fn a_report_is_whole_and_marks_what_has_changed() {
     let (before, now) = (runs(10, 0.0), runs(10, 0.005));
-    let page = sheet(&now, Some(&before));
+    let page = sheet(&now, Some(&before), &[]);
     needs_nothing(&page);
     assert!(
         !page.contains("<img") && !page.contains("<script"),
@@ -312,16 +318,16 @@ fn a_report_is_whole_and_marks_what_has_changed() {
     assert!(page.contains("<tr class=asserted><td>delivery_rate"));
     assert_eq!(
         page,
-        sheet(&now, Some(&before)),
+        sheet(&now, Some(&before), &[]),
         "drawn again it is the same"
     );
-    let alone = sheet(&before, None);
+    let alone = sheet(&before, None, &[]);
     assert!(alone.contains("All 10 seeds passed.") && !alone.contains("Against before"));
 }
 
 #[test]
 fn a_comment_is_markdown_that_a_name_cannot_leave() {
-    let text = markdown(&runs(10, 0.005), Some(&runs(10, 0.0)));
+    let text = markdown(&runs(10, 0.005), Some(&runs(10, 0.0)), &[]);
     assert!(!text.contains("<img") && !text.contains(" `x`"), "{text}");
     assert!(text.contains("| latency_p50 |"), "{text}");
     assert!(text.contains("**Passed before and not now: 3.**"), "{text}");

@@ -47,14 +47,14 @@ use crate::time::{Span, Time};
 use crate::world::Setup;
 
 /// The first line of every `.repro` file.
-pub const MAGIC: &str = "tom-sim repro 1";
+pub(crate) const MAGIC: &str = "tom-sim repro 1";
 
 /// Sections, in their order.
 const SECTIONS: [&str; 4] = ["scenario", "nodes", "externals", "end"];
 
 /// A failure and everything needed to reproduce it.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Repro {
+pub(crate) struct Repro {
     /// The seed.
     pub seed: u64,
     /// The expected result.
@@ -71,7 +71,7 @@ pub struct Repro {
 
 /// How a run is expected to end.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Expect {
+pub(crate) struct Expect {
     /// The verdict.
     pub verdict: Verdict,
     /// The invariant, or the assertion, or `panic`; empty when nothing was wrong.
@@ -102,7 +102,7 @@ impl Expect {
 
     /// Expects this outcome again.
     #[must_use]
-    pub fn of(outcome: &Outcome) -> Self {
+    pub(crate) fn of(outcome: &Outcome) -> Self {
         let wrong = outcome.wrong.first();
         Self {
             verdict: outcome.verdict,
@@ -117,7 +117,7 @@ impl Expect {
 
     /// How an outcome differs from the expected one, with one line per difference. Empty if they agree.
     #[must_use]
-    pub fn differences(&self, outcome: &Outcome) -> Vec<String> {
+    pub(crate) fn differences(&self, outcome: &Outcome) -> Vec<String> {
         let now = Self::of(outcome);
         let mut lines = Vec::new();
         let mut compare = |what: &str, was: String, is: String| {
@@ -146,7 +146,7 @@ impl Expect {
 
 /// When something went wrong, to the nanosecond.
 #[must_use]
-pub fn moment(wrong: &Wrong) -> Option<Time> {
+pub(crate) fn moment(wrong: &Wrong) -> Option<Time> {
     // Nanoseconds survive conversion to seconds and back for the first hundred days.
     wrong.at_s.map(|at| Time(libm::round(at * 1e9) as u64))
 }
@@ -154,7 +154,7 @@ pub fn moment(wrong: &Wrong) -> Option<Time> {
 impl Repro {
     /// Captures a run and its outcome.
     #[must_use]
-    pub fn of(setup: &Setup, outcome: &Outcome) -> Self {
+    pub(crate) fn of(setup: &Setup, outcome: &Outcome) -> Self {
         let setup = normal(setup);
         Self {
             seed: setup.seed,
@@ -168,7 +168,7 @@ impl Repro {
 
     /// The setup that replays the failure. `table` holds the contents of the latency file, if the scenario names one.
     #[must_use]
-    pub fn setup(&self, table: Arc<Table>) -> Setup {
+    pub(crate) fn setup(&self, table: Arc<Table>) -> Setup {
         let mut setup = Setup::new(
             Arc::clone(&self.scenario),
             Arc::clone(&self.schedule),
@@ -182,7 +182,7 @@ impl Repro {
 
 /// The file name for a failure: the scenario's name and the seed.
 #[must_use]
-pub fn file_name(scenario: &str, seed: u64) -> String {
+pub(crate) fn file_name(scenario: &str, seed: u64) -> String {
     let tame = |c: char| match c {
         'a'..='z' | 'A'..='Z' | '0'..='9' | '-' | '_' | '.' => c,
         _ => '_',
@@ -193,7 +193,7 @@ pub fn file_name(scenario: &str, seed: u64) -> String {
 
 /// A fingerprint of a latency file's content.
 #[must_use]
-pub fn print_of(table: &Table) -> Option<u64> {
+pub(crate) fn print_of(table: &Table) -> Option<u64> {
     let mut hasher = SipHasher13::new();
     match table {
         Table::None => return None,
@@ -217,7 +217,7 @@ pub fn print_of(table: &Table) -> Option<u64> {
 
 /// A verdict as it is written.
 #[must_use]
-pub const fn verdict_word(verdict: Verdict) -> &'static str {
+pub(crate) const fn verdict_word(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Passed => "passed",
         Verdict::Failed => "failed",
@@ -326,7 +326,7 @@ fn by_dialler(links: &[(u32, u32)], nodes: u32) -> Vec<Vec<u32>> {
 /// Normalises a setup as its file does: links are ordered by dialler, and absent nodes have no data.
 /// The run is unchanged.
 #[must_use]
-pub fn normal(setup: &Setup) -> Setup {
+pub(crate) fn normal(setup: &Setup) -> Setup {
     let nodes = setup.scenario.topology.nodes;
     let absent = |node: u32| setup.absent.binary_search(&node).is_ok();
     let mut links = Vec::new();

@@ -7,7 +7,6 @@ use super::{Expect, MAGIC, Repro, SECTIONS, VERDICTS, verdict_word};
 use crate::run::Verdict;
 use crate::scenario::error::{Bad, ScenarioError, did_you_mean};
 use crate::scenario::model::Scenario;
-use crate::scenario::parse::parse_text;
 use crate::scenario::{Deed, Plan, Schedule, read_externals, units};
 use crate::time::{Span, Time};
 
@@ -21,21 +20,7 @@ impl Repro {
     ///
     /// # Errors
     /// The first thing that is wrong, with its line and what would be right.
-    pub fn read(text: &str, name: &str) -> Result<Self, ScenarioError> {
-        let parse = |text: &str, name: &str| parse_text(text, name).map(Plan::from);
-        Ok(Self::read_by(parse, text, name)?.0)
-    }
-
-    /// Like [`Self::read`], also for a run with `[engine]` or `[[event]]`.
-    pub(crate) fn read_with_plan(text: &str, name: &str) -> Result<(Self, Plan), ScenarioError> {
-        Self::read_by(Plan::parse_text, text, name)
-    }
-
-    fn read_by(
-        parse: fn(&str, &str) -> Result<Plan, ScenarioError>,
-        text: &str,
-        name: &str,
-    ) -> Result<(Self, Plan), ScenarioError> {
+    pub(crate) fn read(text: &str, name: &str) -> Result<(Self, Plan), ScenarioError> {
         let first = text.lines().next().unwrap_or_default().trim_end();
         if first != MAGIC {
             let remedy = format!("its first line is `{MAGIC}`");
@@ -43,7 +28,7 @@ impl Repro {
         }
         let parts = Parts::cut(text, name)?;
         let head = head(parts.head, name)?;
-        let plan = parse(&parts.scenario, name)?;
+        let plan = Plan::parse_text(&parts.scenario, name)?;
         let scenario = plan.scenario.clone();
         let nodes = nodes(&parts.nodes, name, &scenario)?;
         let externals = read_externals(&parts.externals, name)?;

@@ -58,7 +58,7 @@ proptest! {
     ) {
         if let Some(repro) = repro_of(seed, &detail, absent) {
             let text = repro.to_string();
-            let back = Repro::read(&text, "a.repro").unwrap_or_else(|e| panic!("{e}\n{text}"));
+            let (back, _) = Repro::read(&text, "a.repro").unwrap_or_else(|e| panic!("{e}\n{text}"));
             prop_assert_eq!(&back, &repro, "{}", text);
             prop_assert_eq!(back.to_string(), text);
         }
@@ -96,7 +96,7 @@ shape = "ring"
 
 #[test]
 fn a_file_written_by_hand_is_read() {
-    let repro = Repro::read(TEXT, "a.repro").unwrap();
+    let repro = Repro::read(TEXT, "a.repro").unwrap().0;
     assert_eq!(repro.absent[..], [2]);
     assert_eq!(repro.schedule.links, [(0, 1), (0, 3), (1, 3)]);
     assert_eq!(repro.expect.at, Some(Time(12_345_000_000)));
@@ -191,7 +191,7 @@ fn a_run_out_of_a_file_is_the_run_it_came_from() {
         setup.absent = absent.into();
         let outcome = run(&setup, QueueKind::Wheel);
         let repro = Repro::of(&setup, &outcome);
-        let back = Repro::read(&repro.to_string(), "a.repro").unwrap();
+        let back = Repro::read(&repro.to_string(), "a.repro").unwrap().0;
         assert_eq!(back, repro);
         let again = run(&back.setup(Arc::new(Table::None)), QueueKind::Wheel);
         assert_eq!(again.hash, outcome.hash);

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::model::{Bandwidth, Scenario};
 use super::{
-    Action, Behaviour, CarrierEntry, Deed, Fleet, HuntOptions, HybridOptions, NodeEntry, PathEntry,
+    Action, CarrierEntry, Deed, Fleet, HuntOptions, HybridOptions, NodeEntry, PathEntry,
     SessionsEntry, Settings,
 };
 use crate::draw::Chance;

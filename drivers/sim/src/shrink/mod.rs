@@ -29,10 +29,10 @@ pub(crate) use edit::with_externals;
 use edit::{until, whole_second, with_scenario, with_schedule};
 use hunt::Hunt;
 pub(crate) use plan::{Smallest, shrink_run, signature};
+pub(crate) use predicate::Predicate;
 pub(crate) use predicate::compare_with_heap;
-pub use predicate::{Predicate, compare_queues};
+pub(crate) use units::nodes_of;
 use units::{Grouping, groups};
-pub use units::{nodes_of, units};
 
 /// With this few external events, each is tried singly from the start, and the failure may come at any time.
 const FEW: usize = 16;
@@ -40,15 +40,15 @@ const FEW: usize = 16;
 const ROUNDS: usize = 4;
 
 /// A callback for a smaller setup and its outcome.
-pub type Better<'a> = dyn Fn(&Setup, &Outcome) + Sync + 'a;
+pub(crate) type Better<'a> = dyn Fn(&Setup, &Outcome) + Sync + 'a;
 /// A callback for progress.
-pub type Watch<'a> = dyn Fn(&Progress) + Sync + 'a;
+pub(crate) type Watch<'a> = dyn Fn(&Progress) + Sync + 'a;
 
 /// A callback that says whether a setup fails for an unrelated reason.
-pub type Another<'a> = dyn Fn(&Setup) -> bool + Sync + 'a;
+pub(crate) type Another<'a> = dyn Fn(&Setup) -> bool + Sync + 'a;
 
 /// How to shrink.
-pub struct Options<'a> {
+pub(crate) struct Options<'a> {
     /// The time limit, in real time.
     pub budget: Duration,
     /// The number of parallel runs. It does not affect the result unless time runs out.
@@ -92,7 +92,7 @@ impl std::fmt::Debug for Options<'_> {
 
 /// The progress of shrinking.
 #[derive(Clone, Copy, Debug)]
-pub struct Progress {
+pub(crate) struct Progress {
     /// The current stage of shrinking.
     pub stage: &'static str,
     /// Completed runs.
@@ -107,7 +107,7 @@ pub struct Progress {
 
 /// The result of shrinking.
 #[derive(Clone, Debug)]
-pub struct Shrunk {
+pub(crate) struct Shrunk {
     /// The smallest setup that fails the same way.
     pub setup: Setup,
     /// The result of the run.
@@ -126,7 +126,7 @@ pub struct Shrunk {
 
 /// There is nothing to shrink.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NoFailure {
+pub(crate) enum NoFailure {
     /// The run passes.
     #[error("the run passes: there is nothing to shrink")]
     Passed,
@@ -139,7 +139,7 @@ pub enum NoFailure {
 ///
 /// # Errors
 /// The setup's run does not fail, or not in the way the options ask for.
-pub fn shrink(setup: &Setup, options: &Options<'_>) -> Result<Shrunk, NoFailure> {
+pub(crate) fn shrink(setup: &Setup, options: &Options<'_>) -> Result<Shrunk, NoFailure> {
     let setup = normal(setup);
     let predicate = options.predicate.clone();
     let twice = predicate.clone().unwrap_or(Predicate::Parting);

@@ -9,7 +9,7 @@ use crate::repro::Repro;
 
 /// What makes two failures the same.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Predicate {
+pub(crate) enum Predicate {
     /// The same invariant is violated. The node, time and message may differ.
     Invariant(Invariant),
     /// The program panics with the same text.
@@ -31,14 +31,14 @@ const MEASURED: &str = "measured ";
 impl Predicate {
     /// The failure a run ended in, if it did.
     #[must_use]
-    pub fn of(outcome: &Outcome) -> Option<Self> {
+    pub(crate) fn of(outcome: &Outcome) -> Option<Self> {
         let wrong = outcome.wrong.first()?;
         Self::new(outcome.verdict, &wrong.what, &wrong.detail)
     }
 
     /// Builds the predicate from a verdict, what was wrong and its detail, as a [`Repro`] stores them.
     #[must_use]
-    pub fn new(verdict: Verdict, what: &str, detail: &str) -> Option<Self> {
+    pub(crate) fn new(verdict: Verdict, what: &str, detail: &str) -> Option<Self> {
         match verdict {
             Verdict::Passed => None,
             Verdict::Failed => Some(Self::Assertion {
@@ -54,7 +54,7 @@ impl Predicate {
 
     /// Whether a run ended in this failure.
     #[must_use]
-    pub fn holds(&self, outcome: &Outcome) -> bool {
+    pub(crate) fn holds(&self, outcome: &Outcome) -> bool {
         match self {
             Self::Invariant(invariant) => {
                 matches!(outcome.verdict, Verdict::Safety | Verdict::Liveness)
@@ -85,7 +85,7 @@ impl Predicate {
 
     /// Runs a setup in the way needed to detect this failure.
     #[must_use]
-    pub fn play(&self, setup: &Setup) -> Outcome {
+    pub(crate) fn play(&self, setup: &Setup) -> Outcome {
         let mut outcome = run(setup, QueueKind::Wheel);
         if matches!(self, Self::Parting) {
             compare_queues(setup, &mut outcome);
@@ -119,7 +119,7 @@ impl Predicate {
 }
 
 /// Plays a run with the plain heap as well: the two queues have to agree.
-pub fn compare_queues(setup: &Setup, outcome: &mut Outcome) {
+pub(crate) fn compare_queues(setup: &Setup, outcome: &mut Outcome) {
     compare_with_heap(outcome, &run(setup, QueueKind::Heap));
 }
 

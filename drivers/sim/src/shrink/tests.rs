@@ -8,7 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::nodes::joined;
-use super::{Options, Predicate, Shrunk, nodes_of, shrink, units, with_externals};
+use super::units::units;
+use super::{Options, Predicate, Shrunk, nodes_of, shrink, with_externals};
 use crate::net::latency::Table;
 use crate::repro::Repro;
 use crate::run::{QueueKind, Verdict, run};
@@ -198,7 +199,7 @@ fn new_names_lose_nothing() {
     let outcome = run(&named, QueueKind::Wheel);
     assert_eq!(outcome.verdict, Verdict::Passed, "{:?}", outcome.wrong);
     let repro = Repro::of(&named, &outcome);
-    assert_eq!(Repro::read(&repro.to_string(), "a.repro").unwrap(), repro);
+    assert_eq!(Repro::read(&repro.to_string(), "a.repro").unwrap().0, repro);
 }
 
 /// A setup that also fails for another reason is rejected, and the search continues.

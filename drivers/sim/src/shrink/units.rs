@@ -6,7 +6,7 @@ use crate::scenario::{Deed, External};
 
 /// The nodes an external event names.
 #[must_use]
-pub fn nodes_of(deed: &Deed) -> Vec<u32> {
+pub(crate) fn nodes_of(deed: &Deed) -> Vec<u32> {
     match deed {
         Deed::Send { from, to, .. } => vec![*from, *to],
         Deed::Crash { node }
@@ -70,7 +70,7 @@ fn fault(deed: &Deed) -> Option<(Fault, bool)> {
 /// Groups the indices of events that belong together, such as a fault and its end. Each index is in one
 /// group.
 #[must_use]
-pub fn units(externals: &[External]) -> Vec<Vec<usize>> {
+pub(crate) fn units(externals: &[External]) -> Vec<Vec<usize>> {
     let mut units: Vec<Vec<usize>> = Vec::new();
     let mut open: BTreeMap<Fault, usize> = BTreeMap::new();
     for (at, external) in externals.iter().enumerate() {

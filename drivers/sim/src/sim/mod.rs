@@ -64,7 +64,8 @@ use tom_core::identity::{Handle, SoftKeys};
 use tom_engine::api::Address;
 use tom_engine::{Engine, Setup};
 
-use crate::check::{Invariant, Violation};
+use crate::check::Invariant;
+pub use crate::check::Violation;
 use crate::draw::Stream;
 use crate::engine::either::QueueKind;
 use crate::engine::hash::RunHash;

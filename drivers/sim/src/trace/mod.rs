@@ -12,7 +12,7 @@ use crate::time::Time;
 
 /// One thing that happened.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub(crate) struct Entry {
     /// When the fact was recorded.
     pub at: Time,
     /// The node.
@@ -23,7 +23,7 @@ pub struct Entry {
 
 /// What happened.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Fact {
+pub(crate) enum Fact {
     /// A datagram arrived.
     Arrived {
         /// The neighbour that sent the datagram.
@@ -99,7 +99,7 @@ pub enum Fact {
 
 /// One frame of a datagram. A frame that names several envelopes appears once for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Seen {
+pub(crate) struct Seen {
     /// The frame's type.
     pub frame: u8,
     /// The envelope's kind for an ENVELOPE frame, and otherwise 0.
@@ -116,7 +116,7 @@ pub struct Seen {
 
 /// The state that evicted entries left behind. Its size is bounded by the number of nodes and links.
 #[derive(Clone, Debug, Default)]
-pub struct Before {
+pub(crate) struct Before {
     /// Nodes that were up.
     pub up: BTreeSet<u32>,
     /// The number of links that were up, by node and peer.
@@ -162,15 +162,13 @@ impl Before {
 
 /// A ring of entries.
 #[derive(Clone, Debug)]
-pub struct Trace {
+pub(crate) struct Trace {
     entries: VecDeque<Entry>,
     most: usize,
     /// The number of evicted entries.
     pub dropped: u64,
     /// The state before the oldest entry.
     before: Before,
-    /// Only facts of these nodes, if any.
-    only: Option<Vec<u32>>,
     /// Whether it still makes room by leaving out packets.
     thins: bool,
     /// The packets that were left out.
@@ -180,7 +178,7 @@ pub struct Trace {
 impl Trace {
     /// Creates a trace with this capacity. It evicts the oldest entries.
     #[must_use]
-    pub const fn new(most: usize) -> Self {
+    pub(crate) const fn new(most: usize) -> Self {
         Self {
             entries: VecDeque::new(),
             most,
@@ -191,35 +189,24 @@ impl Trace {
                 still: BTreeMap::new(),
                 deed: None,
             },
-            only: None,
             thins: false,
             thinned: 0,
         }
     }
 
-    /// Restricts the trace to the facts of these nodes.
-    #[must_use]
-    pub fn of(mut self, nodes: Vec<u32>) -> Self {
-        self.only = Some(nodes);
-        self
-    }
-
     /// Everything kept, oldest first.
-    pub fn entries(&self) -> impl ExactSizeIterator<Item = &Entry> + Clone {
+    pub(crate) fn entries(&self) -> impl ExactSizeIterator<Item = &Entry> + Clone {
         self.entries.iter()
     }
 
     /// The state before the first entry.
     #[must_use]
-    pub const fn before(&self) -> &Before {
+    pub(crate) const fn before(&self) -> &Before {
         &self.before
     }
 
     /// Keeps a fact.
-    pub fn put(&mut self, at: Time, node: u32, fact: Fact) {
-        if self.only.as_ref().is_some_and(|only| !only.contains(&node)) {
-            return;
-        }
+    pub(crate) fn put(&mut self, at: Time, node: u32, fact: Fact) {
         if self.thins && self.entries.len() >= self.most {
             self.thin();
         }

@@ -16,7 +16,7 @@ use crate::world::{Item, Setup, World};
 
 /// The result of continuing from one moment with other seeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Blame {
+pub(crate) struct Blame {
     /// How long before the failure the other runs branched off.
     pub before: Span,
     /// The moment at which the other runs branched off.
@@ -30,7 +30,7 @@ pub struct Blame {
 impl Blame {
     /// The share of the other runs that failed in the same way.
     #[must_use]
-    pub fn share(&self) -> f64 {
+    pub(crate) fn share(&self) -> f64 {
         f64::from(self.failed) / f64::from(self.tried.max(1))
     }
 }
@@ -46,7 +46,7 @@ const BEFORE_MS: [u64; 18] = [
 ///
 /// # Errors
 /// The scenario names a latency file and there is no table.
-pub fn blame<C: SimSuite + Clone, Q: Queue<Item> + Send + Sync>(
+pub(crate) fn blame<C: SimSuite + Clone, Q: Queue<Item> + Send + Sync>(
     setup: &Setup,
     predicate: &Predicate,
     at: Time,
@@ -118,7 +118,7 @@ fn fails<C: SimSuite, Q: Queue<Item>>(
 
 /// The adjacent moments between which the failure rate drops most. The cause lies between them.
 #[must_use]
-pub fn knee(rows: &[Blame]) -> Option<(Blame, Blame)> {
+pub(crate) fn knee(rows: &[Blame]) -> Option<(Blame, Blame)> {
     rows.windows(2)
         .filter_map(|pair| match pair {
             [near, far] => Some((*near, *far)),

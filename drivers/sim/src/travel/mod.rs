@@ -8,24 +8,23 @@ mod blame;
 mod show;
 mod steps;
 
-use crate::check::Violation;
 use crate::engine::{EitherQueue, Key, Queue, Wheel};
 use crate::net::latency::NoTable;
 use crate::suite::{Chosen, SimSuite};
 use crate::time::{Span, Time};
 use crate::world::{Item, Setup, World};
 
-pub use blame::{Blame, blame, knee};
-pub use show::{describe, show_message, show_node};
+pub(crate) use blame::{blame, knee};
+pub(crate) use show::{describe, show_message, show_node};
 
 /// The maximum number of snapshots besides the first.
-pub const MOST: usize = 16;
+pub(crate) const MOST: usize = 16;
 
 /// The run is divided into this many parts, with snapshots at their boundaries.
 const PARTS: u64 = 128;
 
 /// A run that can move forwards and backwards in time.
-pub struct Traveller<C: SimSuite, Q = Wheel<Item>> {
+pub(crate) struct Traveller<C: SimSuite, Q = Wheel<Item>> {
     first: World<C, Q>,
     /// Worlds before the present one, in the order of time.
     kept: Vec<World<C, Q>>,
@@ -42,7 +41,7 @@ impl<C: SimSuite + Clone, Q: Queue<Item>> Traveller<C, Q> {
     ///
     /// # Errors
     /// The scenario names a latency file and there is no table.
-    pub fn new(setup: &Setup) -> Result<Self, NoTable> {
+    pub(crate) fn new(setup: &Setup) -> Result<Self, NoTable> {
         Ok(Self::starting_with(setup.build()?))
     }
 
@@ -57,33 +56,9 @@ impl<C: SimSuite + Clone, Q: Queue<Item>> Traveller<C, Q> {
         }
     }
 
-    /// The world as it is at this moment.
-    #[must_use]
-    pub const fn here(&self) -> &World<C, Q> {
-        &self.here
-    }
-
-    /// The current moment.
-    #[must_use]
-    pub const fn now(&self) -> Time {
-        self.here.now()
-    }
-
-    /// The last moment of the run.
-    #[must_use]
-    pub const fn end(&self) -> Time {
-        self.end
-    }
-
-    /// The number of snapshots besides the first world and the current one.
-    #[must_use]
-    pub fn kept(&self) -> usize {
-        self.kept.len()
-    }
-
     /// Goes to just after everything that happens up to and including `to`, but not past the first
     /// violation or the end.
-    pub fn go(&mut self, to: Time) -> &World<C, Q> {
+    pub(crate) fn go(&mut self, to: Time) -> &World<C, Q> {
         let to = to.min(self.end);
         if to < self.here.now() {
             self.kept.retain(|world| world.now() <= to);
@@ -104,13 +79,8 @@ impl<C: SimSuite + Clone, Q: Queue<Item>> Traveller<C, Q> {
         &self.here
     }
 
-    /// Goes back by this duration.
-    pub fn back(&mut self, by: Span) -> &World<C, Q> {
-        self.go(Time(self.now().0.saturating_sub(by.0)))
-    }
-
     /// What happens next. `None`: the run is over.
-    pub fn coming(&mut self) -> Option<(Key, Item)> {
+    pub(crate) fn coming(&mut self) -> Option<(Key, Item)> {
         while self.here.change_before(self.end) {}
         let next = self.here.peek()?;
         let over = next.0.time > self.end || self.here.checks().broken().is_some();
@@ -118,14 +88,8 @@ impl<C: SimSuite + Clone, Q: Queue<Item>> Traveller<C, Q> {
     }
 
     /// Plays one event; `false` when the run is over.
-    pub fn step(&mut self) -> bool {
+    pub(crate) fn step(&mut self) -> bool {
         self.coming().is_some() && self.here.step()
-    }
-
-    /// Goes to the first violation, or to the end of the run if there is none.
-    pub fn find_violation(&mut self) -> Option<&Violation> {
-        self.go(self.end);
-        self.here.checks().broken()
     }
 
     /// Takes a snapshot. If there are too many, evicts the one that leaves the smallest gap relative to its age.

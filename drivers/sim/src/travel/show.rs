@@ -14,7 +14,10 @@ use crate::world::{EndState, Item, Member, What, World};
 
 /// Describes a node's state for debugging.
 #[must_use]
-pub fn show_node<C: SimSuite + Clone, Q: Queue<Item>>(world: &World<C, Q>, node: u32) -> String {
+pub(crate) fn show_node<C: SimSuite + Clone, Q: Queue<Item>>(
+    world: &World<C, Q>,
+    node: u32,
+) -> String {
     let mut out = String::new();
     let Some(member) = world.members().get(node as usize) else {
         return format!("there is no node {node}\n");
@@ -101,7 +104,7 @@ fn links<C: SimSuite>(out: &mut String, member: &Member<C>, now: Time) {
 
 /// Describes a message and the path that its sender knows.
 #[must_use]
-pub fn show_message<C: SimSuite + Clone, Q: Queue<Item>>(
+pub(crate) fn show_message<C: SimSuite + Clone, Q: Queue<Item>>(
     world: &World<C, Q>,
     number: u32,
 ) -> String {
@@ -190,7 +193,7 @@ fn show_path<C: SimSuite + Clone, Q: Queue<Item>>(
 
 /// Describes a pending event in one line.
 #[must_use]
-pub fn describe<C: SimSuite, Q: Queue<Item>>(
+pub(crate) fn describe<C: SimSuite, Q: Queue<Item>>(
     world: &World<C, Q>,
     (key, item): &(Key, Item),
 ) -> String {

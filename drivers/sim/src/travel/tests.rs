@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use proptest::prelude::*;
 
-use super::{Blame, ChosenTraveller, MOST, blame, describe, knee, show_message, show_node};
+use super::blame::Blame;
+use super::{ChosenTraveller, MOST, blame, describe, knee, show_message, show_node};
 use crate::engine::EitherQueue;
 use crate::net::latency::Table;
 use crate::run::{QueueKind, run};
@@ -30,7 +31,7 @@ fn setup(seed: u64) -> Setup {
 
 /// Everything that is shown of a world.
 fn all(traveller: &ChosenTraveller) -> String {
-    let here = traveller.here();
+    let here = &traveller.here;
     let mut text = format!("{:016x} {}\n", here.hash().total(), here.events());
     for node in 0..10 {
         text += &show_node(here, node);
@@ -60,7 +61,7 @@ proptest! {
             let mut direct = ChosenTraveller::new(&setup).unwrap();
             direct.go(to);
             prop_assert_eq!(all(&wanderer), all(&direct));
-            prop_assert!(wanderer.kept() <= MOST);
+            prop_assert!(wanderer.kept.len() <= MOST);
             for _ in 0..steps {
                 wanderer.step();
                 direct.step();
@@ -75,12 +76,12 @@ fn a_traveller_ends_where_the_run_ends() {
     let setup = setup(1);
     let outcome = crate::run::run(&setup, crate::run::QueueKind::Wheel);
     let mut traveller = ChosenTraveller::new(&setup).unwrap();
-    assert_eq!(traveller.find_violation(), None);
+    assert_eq!(traveller.go(traveller.end).checks().broken(), None);
     traveller.go(Time(3_000_000_000));
-    traveller.go(traveller.end());
-    let hash = format!("{:016x}", traveller.here().hash().total());
+    traveller.go(traveller.end);
+    let hash = format!("{:016x}", traveller.here.hash().total());
     assert_eq!(hash, outcome.hash);
-    assert!(traveller.kept() > MOST / 2);
+    assert!(traveller.kept.len() > MOST / 2);
 }
 
 #[test]
@@ -97,7 +98,7 @@ fn other_draws_change_only_what_comes() {
         world.run(Time(60_000_000_000));
     }
     traveller.go(Time(60_000_000_000));
-    let end = traveller.here().hash().total();
+    let end = traveller.here.hash().total();
     assert_eq!(same.hash().total(), end);
     assert_ne!(other.hash().total(), end);
 }

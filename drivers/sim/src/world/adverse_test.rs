@@ -96,12 +96,15 @@ fn play(kind: Behaviour, seed: u64) -> (Did, Small) {
     let once = world.checks().told().all(|told| told.deliveries == 1);
     assert!(once, "{kind:?}: an application got a message twice");
     assert_eq!(of(Metric::ProvenRate), Some(1.0), "{kind:?}");
-    let adversary = world.members().first().and_then(|m| m.adversary());
+    let adversary = world.members().first().and_then(|m| m.adversary.as_deref());
     (adversary.expect("an adversary").did, world)
 }
 
 fn dropped(checks: &Checks, reasons: &[tom_core::error::DropReason]) -> u64 {
-    reasons.iter().map(|reason| checks.drops(*reason)).sum()
+    reasons
+        .iter()
+        .map(|reason| checks.tally.drops(*reason))
+        .sum()
 }
 
 #[test]

@@ -16,7 +16,7 @@ const RELAYS: u32 = 32;
 
 /// One run that was measured.
 #[derive(Clone, Debug)]
-pub struct RunRow {
+pub(crate) struct RunRow {
     /// The cryptographic suite.
     pub suite: SuiteKind,
     /// The number of nodes.
@@ -35,7 +35,7 @@ pub struct RunRow {
 
 /// The resource use of idle nodes.
 #[derive(Clone, Debug)]
-pub struct IdleRow {
+pub(crate) struct IdleRow {
     /// The capacities of the nodes' tables.
     pub size: Size,
     /// The number of nodes.
@@ -50,7 +50,7 @@ pub struct IdleRow {
 
 /// Why nothing was measured.
 #[derive(Debug, thiserror::Error)]
-pub enum Wrong {
+pub(crate) enum Wrong {
     /// The benchmark's scenario is invalid.
     #[error("{0}")]
     Scenario(#[from] ScenarioError),
@@ -176,7 +176,7 @@ fn timed(setup: &Setup, simulated: Span) -> Result<Timed, Wrong> {
 ///
 /// # Errors
 /// A run gave a wrong result.
-pub fn runs(quick: bool) -> Result<Vec<RunRow>, Wrong> {
+pub(crate) fn runs(quick: bool) -> Result<Vec<RunRow>, Wrong> {
     let sizes: &[(u32, u64)] = if quick {
         &[(200, 20)]
     } else {
@@ -199,7 +199,7 @@ pub fn runs(quick: bool) -> Result<Vec<RunRow>, Wrong> {
 ///
 /// # Errors
 /// The run gave a wrong result.
-pub fn idle(size: Size, nodes: u32) -> Result<IdleRow, Wrong> {
+pub(crate) fn idle(size: Size, nodes: u32) -> Result<IdleRow, Wrong> {
     let scenario = Scenario::builder("idle")
         .duration(Span::from_secs(660))
         .nodes(nodes)

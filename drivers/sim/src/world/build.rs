@@ -10,6 +10,7 @@ use tom_core::storage::Heap;
 
 use super::member::{Member, PhoneBook};
 use super::radio::Waves;
+#[cfg(test)]
 use super::recorder::Recorder;
 use super::wiretap::Wiretap;
 use super::{By, ChosenWorld, Item, Traversal, What, World, links, nat, size};
@@ -43,16 +44,17 @@ pub struct Setup {
     /// The seed.
     pub seed: u64,
     /// The latency file's content, where one is named.
-    pub table: Arc<Table>,
+    pub(crate) table: Arc<Table>,
     /// The capacity of the trace, if one is kept.
-    pub trace: Option<usize>,
+    pub(crate) trace: Option<usize>,
     /// The node whose tape is recorded, if any.
-    pub record: Option<u32>,
+    #[cfg(test)]
+    pub(crate) record: Option<u32>,
     /// Whether to check every envelope. Turn this off only for benchmarks.
-    pub checked: bool,
+    pub(crate) checked: bool,
     /// Nodes that never start, sorted. Shrinking uses this so that other nodes keep their numbers and
     /// draws.
-    pub absent: Arc<[u32]>,
+    pub(crate) absent: Arc<[u32]>,
     /// A fault of the world itself, for tests of what finds faults.
     #[cfg(test)]
     pub(crate) sabotage: Option<super::sabotage::Sabotage>,
@@ -61,7 +63,7 @@ pub struct Setup {
 impl Setup {
     /// A run of this scenario with this seed, with all checks and no trace.
     #[must_use]
-    pub fn new(
+    pub(crate) fn new(
         scenario: Arc<Scenario>,
         schedule: Arc<Schedule>,
         seed: u64,
@@ -73,6 +75,7 @@ impl Setup {
             seed,
             table,
             trace: None,
+            #[cfg(test)]
             record: None,
             checked: true,
             absent: Arc::default(),
@@ -85,7 +88,7 @@ impl Setup {
     ///
     /// # Errors
     /// The scenario names a latency file and there is no table.
-    pub fn build<C: SimSuite, Q: Queue<Item>>(&self) -> Result<World<C, Q>, NoTable> {
+    pub(crate) fn build<C: SimSuite, Q: Queue<Item>>(&self) -> Result<World<C, Q>, NoTable> {
         self.build_with(self.traversal())
     }
 
@@ -93,7 +96,7 @@ impl Setup {
     ///
     /// # Errors
     /// The scenario names a latency file and there is no table.
-    pub fn build_with<C: SimSuite, Q: Queue<Item>>(
+    pub(crate) fn build_with<C: SimSuite, Q: Queue<Item>>(
         &self,
         traversal: Option<Traversal>,
     ) -> Result<World<C, Q>, NoTable> {
@@ -173,6 +176,7 @@ impl Setup {
             checked: self.checked,
             hash: RunHash::new(nodes as usize, WINDOW),
             trace: self.trace.map(Trace::new),
+            #[cfg(test)]
             recorder: self.record.map(Recorder::new),
             probes: Vec::new(),
             said: Vec::new(),
@@ -308,6 +312,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         };
         self.buf.resize(self.buf.len().max(core.max_output()), 0);
         member.core = Some(Box::new(core));
+        #[cfg(test)]
         if let Some(recorder) = self.recorder.as_mut().filter(|r| r.node == node) {
             // A tape covers only the time since the last start.
             recorder.restart(config, entropy, local);

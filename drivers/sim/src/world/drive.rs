@@ -42,6 +42,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let local = member.local(self.now);
         let core = member.core.as_mut()?;
         self.events += 1;
+        #[cfg(test)]
         if let Some(recorder) = &mut self.recorder {
             recorder.input(node, local, &input);
         }
@@ -67,6 +68,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             .and_then(|member| member.core.as_mut())
         {
             let polled = core.poll_output(&mut buf);
+            #[cfg(test)]
             if let (Some(recorder), Ok(output)) = (&mut self.recorder, &polled) {
                 recorder.polled(node, output.as_ref());
             }

@@ -10,7 +10,7 @@ use crate::time::{Span, Time};
 
 /// One broadcast, and whom it has reached.
 #[derive(Clone, Debug)]
-pub struct Said {
+pub(crate) struct Said {
     /// The payload: the number of the broadcast, so that no two are the same.
     payload: [u8; 8],
     at: Time,

@@ -78,13 +78,7 @@ pub(super) struct Changes {
 }
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
-    /// Plans restores, which [`World::run`] applies. Call this once, before the first event.
-    pub fn plan_restores(&mut self, all: &[Restores]) {
-        let events: Vec<Event> = all.iter().copied().map(Event::from).collect();
-        self.plan_events(&events);
-    }
-
-    /// Like [`Self::plan_restores`], for all events that need no whole engines.
+    /// Plans the events that need no whole engines. Call this once, before the first event.
     pub(crate) fn plan_events(&mut self, events: &[Event]) {
         let head = &self.scenario.scenario;
         let calm = Time(head.faults_until.unwrap_or(head.duration).0);
@@ -142,7 +136,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
 
     /// The number of restores so far.
     #[must_use]
-    pub const fn restored(&self) -> usize {
+    pub(crate) const fn restored(&self) -> usize {
         self.changes.restored
     }
 
@@ -188,7 +182,7 @@ fn durable_nodes_are_restored_until_faults_are_over() {
     let setup = loaded.setup(1).unwrap();
     for (restores, count) in [("10min,5min,20%", 20), ("10min,5min,20%,10min", 60)] {
         let mut world: crate::world::ChosenWorld = setup.build().unwrap();
-        world.plan_restores(&[restores.parse().unwrap()]);
+        world.plan_events(&[restores.parse::<Restores>().unwrap().into()]);
         assert_eq!(world.changes.all.len(), count);
         for (_, node, change) in world.changes.all {
             assert_eq!(setup.schedule.profiles[node as usize], 1);

@@ -322,12 +322,14 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             }
         }
         let bytes = self.payloads.change(&mut payload);
+        #[cfg(test)]
         let recorder = &mut self.recorder;
         let verdict = self.members.get_mut(node as usize).and_then(|member| {
             let local = member.local(now);
             let core = member.core.as_mut()?;
             let link = LinkId(link);
             let input = Input::Datagram { link, bytes };
+            #[cfg(test)]
             if let Some(recorder) = recorder {
                 recorder.input(node, local, &input);
             }

@@ -5,7 +5,7 @@ use crate::net::disorder::Damage;
 
 /// Something due at one node.
 #[derive(Clone, Copy, Debug)]
-pub struct Item {
+pub(crate) struct Item {
     /// The node.
     pub target: u32,
     /// What happens.
@@ -14,7 +14,7 @@ pub struct Item {
 
 /// What is due.
 #[derive(Clone, Copy, Debug)]
-pub enum What {
+pub(crate) enum What {
     /// The core asked to be woken.
     Wake,
     /// Bytes arrive.
@@ -102,7 +102,7 @@ pub enum What {
 
 /// Bytes on their way to one end of a link.
 #[derive(Clone, Copy, Debug)]
-pub struct Flight {
+pub(crate) struct Flight {
     /// The receiver's number for the link, or 0 for a connectivity check, or `u32::MAX` for a radio packet.
     pub link: u32,
     /// The bytes.
@@ -118,7 +118,7 @@ pub struct Flight {
 impl What {
     /// The kind's number in the hash of a run: never change one.
     #[must_use]
-    pub const fn number(&self) -> u32 {
+    pub(crate) const fn number(&self) -> u32 {
         match self {
             Self::Wake => 1,
             Self::Datagram(_) => 2,

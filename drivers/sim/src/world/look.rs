@@ -196,7 +196,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
 
     /// The totals of the run. Call this at its end.
     #[must_use]
-    pub fn figures(&mut self) -> Figures {
+    pub(crate) fn figures(&mut self) -> Figures {
         let mut figures = Figures {
             nodes: self.nodes(),
             lasted: self.now,

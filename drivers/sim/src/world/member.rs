@@ -22,7 +22,7 @@ pub(super) type Core<C> = Node<Heap, <C as SimSuite>::Keys, C>;
 
 /// A node and its driver.
 #[derive(Clone, Debug)]
-pub struct Member<C: SimSuite> {
+pub(crate) struct Member<C: SimSuite> {
     /// The core; none while the node is down. A box: nodes that are down cost little.
     pub(crate) core: Option<Box<Core<C>>>,
     pub(crate) public: PublicKey,
@@ -159,25 +159,13 @@ impl<C: SimSuite> Member<C> {
 
     /// The node's core, when it is up.
     #[must_use]
-    pub fn core(&self) -> Option<&Core<C>> {
+    pub(crate) fn core(&self) -> Option<&Core<C>> {
         self.core.as_deref()
-    }
-
-    /// The node's adversary, if it is one.
-    #[must_use]
-    pub fn adversary(&self) -> Option<&Adversary> {
-        self.adversary.as_deref()
-    }
-
-    /// The node's identity.
-    #[must_use]
-    pub const fn public(&self) -> &PublicKey {
-        &self.public
     }
 
     /// The number of the node's links that are up.
     #[must_use]
-    pub fn links(&self) -> usize {
+    pub(crate) fn links(&self) -> usize {
         let up = |end: &&End| end.state == EndState::Up;
         self.ends.iter().filter(up).count()
     }

@@ -7,7 +7,7 @@
 //! tables and threads go to the loop of whole engines, [`crate::sim`].
 
 mod adverse;
-pub mod bench;
+pub(crate) mod bench;
 mod build;
 mod classes;
 mod deeds;
@@ -25,7 +25,8 @@ mod member;
 mod nat;
 mod probe;
 mod radio;
-pub mod recorder;
+#[cfg(test)]
+pub(crate) mod recorder;
 mod redial;
 mod rest;
 #[cfg(test)]
@@ -33,7 +34,7 @@ pub(crate) mod sabotage;
 pub(crate) mod script;
 mod served;
 mod silence;
-pub mod size;
+pub(crate) mod size;
 mod traversal;
 mod wiretap;
 
@@ -53,14 +54,14 @@ use crate::trace::{Fact, Trace};
 
 pub use build::Setup;
 pub(crate) use deeds::class;
-pub use ears::Said;
+pub(crate) use ears::Said;
 pub use events::Restores;
-pub use item::{Item, What};
+pub(crate) use item::{Item, What};
 pub(crate) use member::EndState;
-pub use member::Member;
+pub(crate) use member::Member;
 pub(crate) use radio::PACKET;
 pub(crate) use traversal::NO_LINK;
-pub use traversal::Traversal;
+pub(crate) use traversal::Traversal;
 
 /// How many events ahead a node is fetched.
 const AHEAD: usize = 8;
@@ -92,7 +93,7 @@ pub(crate) type ChosenWorld = World<Chosen, EitherQueue<Item>>;
 
 /// A run under way.
 #[derive(Clone)]
-pub struct World<C: SimSuite, Q> {
+pub(crate) struct World<C: SimSuite, Q> {
     pub(crate) seed: u64,
     pub(crate) now: Time,
     pub(crate) queue: Q,
@@ -122,6 +123,7 @@ pub struct World<C: SimSuite, Q> {
     pub(crate) hash: RunHash,
     pub(crate) trace: Option<Trace>,
     /// Records one node, where that is asked for.
+    #[cfg(test)]
     pub(crate) recorder: Option<recorder::Recorder>,
     /// Lookups under way, the oldest first.
     probes: Vec<probe::Probe>,
@@ -147,7 +149,7 @@ pub struct World<C: SimSuite, Q> {
 
 /// Why a run stopped.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Stop {
+pub(crate) enum Stop {
     /// The run reached the requested moment.
     Reached,
     /// An invariant did not hold.
@@ -157,63 +159,63 @@ pub enum Stop {
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     /// The moment of the last event.
     #[must_use]
-    pub const fn now(&self) -> Time {
+    pub(crate) const fn now(&self) -> Time {
         self.now
     }
 
     /// Inputs handled by nodes so far.
     #[must_use]
-    pub const fn events(&self) -> u64 {
+    pub(crate) const fn events(&self) -> u64 {
         self.events
     }
 
     /// The fingerprint of everything that has happened.
     #[must_use]
-    pub const fn hash(&self) -> &RunHash {
+    pub(crate) const fn hash(&self) -> &RunHash {
         &self.hash
     }
 
     /// The nodes.
     #[must_use]
-    pub fn members(&self) -> &[Member<C>] {
+    pub(crate) fn members(&self) -> &[Member<C>] {
         &self.members
     }
 
     /// What the checks know.
     #[must_use]
-    pub const fn checks(&self) -> &Checks {
+    pub(crate) const fn checks(&self) -> &Checks {
         &self.checks
     }
 
     /// The trace, where one is kept.
     #[must_use]
-    pub const fn trace(&self) -> Option<&Trace> {
+    pub(crate) const fn trace(&self) -> Option<&Trace> {
         self.trace.as_ref()
     }
 
     /// Consumes the world and returns its trace.
     #[must_use]
-    pub fn into_trace(self) -> Option<Trace> {
+    pub(crate) fn into_trace(self) -> Option<Trace> {
         self.trace
     }
 
     /// A node's position for a map. `None` if the latency model has only distances.
     #[must_use]
-    pub fn point(&self, node: u32) -> Option<(i64, i64)> {
+    pub(crate) fn point(&self, node: u32) -> Option<(i64, i64)> {
         let site = self.waves.as_ref().and_then(|waves| waves.site(node));
         site.or_else(|| self.air.point(node))
     }
 
     /// Uses another seed for the later draws of links, applications and starting nodes. Positions, clocks, identities
     /// and the schedule do not change.
-    pub fn reseed(&mut self, seed: u64) {
+    pub(crate) fn reseed(&mut self, seed: u64) {
         self.seed = seed;
         self.air.reseed(seed);
     }
 
     /// The next `count` pending events at most, in order.
     #[must_use]
-    pub fn upcoming(&self, count: usize) -> Vec<(Key, Item)> {
+    pub(crate) fn upcoming(&self, count: usize) -> Vec<(Key, Item)> {
         let mut queue = self.queue.clone();
         std::iter::from_fn(|| queue.pop()).take(count).collect()
     }
@@ -240,7 +242,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     }
 
     /// Plays all events up to and including `until`, or up to the first violation.
-    pub fn run(&mut self, until: Time) -> Stop {
+    pub(crate) fn run(&mut self, until: Time) -> Stop {
         match self.run_changes(until) {
             Stop::Reached => self.run_events(until),
             violated @ Stop::Violated(_) => violated,
@@ -262,7 +264,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     }
 
     /// Plays one event; `false` when there is none.
-    pub fn step(&mut self) -> bool {
+    pub(crate) fn step(&mut self) -> bool {
         let Some((key, item)) = self.queue.pop() else {
             return false;
         };

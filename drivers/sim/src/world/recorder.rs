@@ -13,7 +13,7 @@ use crate::suite::SimSuite;
 
 /// What was done to a core.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Done {
+pub(crate) enum Done {
     /// The core was given an input.
     Input(Instant, OwnedInput),
     /// The core was polled for an output.
@@ -22,7 +22,7 @@ pub enum Done {
 
 /// The tape of a node from one start to its stop.
 #[derive(Clone, Debug)]
-pub struct Recorder {
+pub(crate) struct Recorder {
     /// The node.
     pub node: u32,
     /// The settings, seed and time with which the core was built.
@@ -56,7 +56,7 @@ impl Outputs {
 impl Recorder {
     /// Records this node.
     #[must_use]
-    pub fn new(node: u32) -> Self {
+    pub(crate) fn new(node: u32) -> Self {
         Self {
             node,
             born: None,
@@ -87,7 +87,7 @@ impl Recorder {
 
     /// How many outputs there were, and their hash.
     #[must_use]
-    pub fn outputs(&self) -> (u64, u64) {
+    pub(crate) fn outputs(&self) -> (u64, u64) {
         self.outputs.total()
     }
 
@@ -95,7 +95,7 @@ impl Recorder {
     ///
     /// # Errors
     /// Nothing was recorded, or no core can be built from the recording.
-    pub fn play<S: Storage, C: SimSuite>(
+    pub(crate) fn play<S: Storage, C: SimSuite>(
         &self,
         storage: S,
         keys: C::Keys,

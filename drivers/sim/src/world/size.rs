@@ -14,7 +14,7 @@ const MOST_NEIGHBOURS: u8 = 112;
 
 /// The tables of a named size. Spec MEM-9.
 #[must_use]
-pub const fn limits(size: Size) -> Capacities {
+pub(crate) const fn limits(size: Size) -> Capacities {
     match size {
         Size::Server => Capacities::server(),
         Size::Desktop => Capacities::desktop(),

@@ -34,7 +34,7 @@ const LINGER: Span = Span::from_secs(10);
 /// How the nodes of a run traverse NATs. See [`Setup::build_with`](super::Setup::build_with).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Traversal {
+pub(crate) struct Traversal {
     /// The settings of every node.
     pub settings: TraversalSettings,
     /// Whether symmetric NATs allocate ports sequentially. Otherwise they choose them at random.

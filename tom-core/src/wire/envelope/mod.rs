@@ -26,21 +26,22 @@ pub const PATH_AT: usize = 2;
 /// The most hops an envelope may have left.
 pub const MAX_HOPS: u8 = 8;
 /// The highest attempt number.
-pub const MAX_ATTEMPT: u8 = 15;
+pub(crate) const MAX_ATTEMPT: u8 = 15;
 /// The longest envelope the format allows, in bytes. Spec ENV-6.
 pub const MAX_ENVELOPE: usize = 65_535;
 /// The envelope length that every relay carries, in bytes.
-pub const MIN_CARRIED: usize = 1_200;
+pub(crate) const MIN_CARRIED: usize = 1_200;
 /// The most proofs one ACK carries.
-pub const MAX_PROOFS: usize = 49;
+pub(crate) const MAX_PROOFS: usize = 49;
 /// The length of every RESP, in bytes.
 pub const RESP_LEN: usize = 80;
 /// The length of every NACK, in bytes.
-pub const NACK_LEN: usize = 28;
+#[cfg(test)]
+pub(crate) const NACK_LEN: usize = 28;
 /// The bytes that the first handshake message adds to its payload: an ephemeral key, a sealed static key and a tag.
-pub const NOISE1_OVERHEAD: usize = 96;
+pub(crate) const NOISE1_OVERHEAD: usize = 96;
 /// The length of the second handshake message with its fixed 5-byte payload.
-pub const NOISE2_LEN: usize = 53;
+pub(crate) const NOISE2_LEN: usize = 53;
 /// The length of an authentication tag.
 pub const TAG_LEN: usize = 16;
 /// Where the handshake message begins in a RESP.

@@ -11,8 +11,9 @@ mod trailers;
 
 pub use emit::{TakenWriter, wrap_envelope};
 pub use parse::Frames;
-pub use trailers::{MAX_TRACE, MAX_TRACE_LEN, Trace, TraceEntry, Trailers};
+pub(crate) use trailers::{MAX_TRACE, MAX_TRACE_LEN};
 pub(super) use trailers::{TAG_STAMP, TAG_TRACE};
+pub use trailers::{Trace, TraceEntry, Trailers};
 
 use super::candidates::Candidates;
 use super::content::References;
@@ -24,9 +25,10 @@ pub const FRAME_HEAD_LEN: usize = 3;
 /// Where the envelope begins in an ENVELOPE frame.
 pub const ENVELOPE_AT: usize = FRAME_HEAD_LEN + 2;
 /// The longest envelope that fits an ENVELOPE frame with no trailers, in bytes. Spec ENV-6.
-pub const MAX_FRAMED_ENVELOPE: usize = 65_533;
+pub(crate) const MAX_FRAMED_ENVELOPE: usize = 65_533;
 /// The most references one TAKEN names.
-pub const MAX_TAKEN: usize = 255;
+#[cfg(test)]
+pub(crate) const MAX_TAKEN: usize = 255;
 
 coded! {
     /// The type of a frame. Numbers 9 (FRAG) and 10 (BUNDLE) are reserved.

@@ -10,9 +10,9 @@ use crate::wire::bytes::{Reader, TooShort, Writer};
 use crate::wire::ids::{Handle, Stamp};
 
 /// The maximum number of entries in a trace.
-pub const MAX_TRACE: usize = 8;
+pub(crate) const MAX_TRACE: usize = 8;
 /// The longest trace in bytes.
-pub const MAX_TRACE_LEN: usize = MAX_TRACE * ENTRY_LEN;
+pub(crate) const MAX_TRACE_LEN: usize = MAX_TRACE * ENTRY_LEN;
 
 pub(in crate::wire) const TAG_TRACE: u8 = 1;
 pub(in crate::wire) const TAG_STAMP: u8 = 2;
@@ -127,7 +127,7 @@ impl<'a> Trace<'a> {
     /// Copies the trace `before` into `buffer` and appends this relay. A full trace is left
     /// unchanged, because the relays nearest to the sender matter most. Spec LNK-15.
     #[must_use]
-    pub fn extended(
+    pub(crate) fn extended(
         before: Option<Trace<'_>>,
         relay: Handle,
         ms: u16,

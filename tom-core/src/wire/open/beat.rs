@@ -14,12 +14,12 @@ use crate::wire::bytes::{Reader, TooShort, Writer};
 use crate::wire::candidates::{self, Candidate, Candidates};
 
 /// The length of the header (key, time, service and length), in bytes.
-pub const BEAT_HEAD_LEN: usize = 39;
+pub(crate) const BEAT_HEAD_LEN: usize = 39;
 const SIGNATURE_LEN: usize = 64;
 /// The maximum total length of the fields, in bytes. Spec OVL-3.
 const MAX_FIELDS: usize = 320;
 /// The longest peer record, in bytes.
-pub const MAX_BEAT: usize = BEAT_HEAD_LEN + MAX_FIELDS + SIGNATURE_LEN;
+pub(crate) const MAX_BEAT: usize = BEAT_HEAD_LEN + MAX_FIELDS + SIGNATURE_LEN;
 /// The maximum number of addresses in a peer record.
 pub const MAX_ADDRESSES: usize = 4;
 /// The longest display name, in bytes of UTF-8.
@@ -27,7 +27,7 @@ pub const MAX_NAME: usize = 32;
 /// The most relays a peer record names.
 pub const MAX_RELAYS: usize = 3;
 /// The highest service class: a server.
-pub const MAX_SERVICE: u8 = 4;
+pub(crate) const MAX_SERVICE: u8 = 4;
 
 const SERVES: u8 = 0x08;
 const SERVICE_BITS: u8 = 0x07;

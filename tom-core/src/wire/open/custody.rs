@@ -12,9 +12,9 @@ use crate::wire::ids::{Handle, Reference};
 mod tests;
 
 /// The maximum number of references in a CHECK.
-pub const MAX_CHECKED: usize = 16;
+pub(crate) const MAX_CHECKED: usize = 16;
 /// Where the envelope begins in a STORE frame.
-pub const STORED_ENVELOPE_AT: usize = FRAME_HEAD_LEN + 4;
+pub(crate) const STORED_ENVELOPE_AT: usize = FRAME_HEAD_LEN + 4;
 /// A day in seconds. A place is valid for one day.
 const DAY: u32 = 86_400;
 

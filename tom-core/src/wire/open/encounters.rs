@@ -11,11 +11,11 @@ use crate::wire::ids::Reference;
 /// The most entries in an OFFER.
 pub const MAX_OFFERED: usize = 64;
 /// The highest level of an acquaintance. A level measures how often two nodes have met.
-pub const MAX_LEVEL: u8 = 8;
+pub(crate) const MAX_LEVEL: u8 = 8;
 /// The budget of copies with which an envelope starts, and the most that one copy can have.
-pub const MAX_BUDGET: u8 = 16;
+pub(crate) const MAX_BUDGET: u8 = 16;
 /// Where the envelope begins in a CARRY frame.
-pub const CARRIED_ENVELOPE_AT: usize = FRAME_HEAD_LEN + 2;
+pub(crate) const CARRIED_ENVELOPE_AT: usize = FRAME_HEAD_LEN + 2;
 
 numbered! {
     /// The type of a frame that roaming nodes exchange when they meet.

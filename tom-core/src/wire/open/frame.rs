@@ -8,7 +8,7 @@ use crate::wire::frame::FRAME_HEAD_LEN;
 use crate::wire::ids::Handle;
 
 /// The maximum number of peer records in a list.
-pub const MAX_BEATS: usize = 8;
+pub(crate) const MAX_BEATS: usize = 8;
 
 coded! {
     /// The type of a frame of the open network.

@@ -9,7 +9,7 @@ use crate::wire::frame::FRAME_HEAD_LEN;
 mod tests;
 
 /// The longest payload of a broadcast, in bytes. Every link can carry this much.
-pub const MAX_GOSSIP: usize = 1_000;
+pub(crate) const MAX_GOSSIP: usize = 1_000;
 /// The maximum number of ids in an IHAVE.
 pub const MAX_HAVES: usize = 64;
 

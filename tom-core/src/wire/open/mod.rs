@@ -23,34 +23,28 @@ mod slow;
 mod tests;
 mod withdraw;
 
-pub use beat::{
-    BEAT_HEAD_LEN, Beat, BeatHead, BeatWriter, MAX_ADDRESSES, MAX_BEAT, MAX_NAME, MAX_RELAYS,
-    MAX_SERVICE, Prekey, is_fresh,
-};
+pub use beat::{Beat, BeatHead, BeatWriter, MAX_ADDRESSES, MAX_NAME, MAX_RELAYS, Prekey, is_fresh};
+pub(crate) use beat::{MAX_BEAT, MAX_SERVICE};
 pub use contact::{Contact, Contacts, ContactsWriter, MAX_CONTACTS};
-pub use custody::{
-    CheckWriter, Checked, CustodyFrame, CustodyFrameType, MAX_CHECKED, STORED_ENVELOPE_AT,
-    place_of, proof_of,
-};
-pub(crate) use custody::{confirmation, confirmed_age};
-pub use encounters::{
-    CARRIED_ENVELOPE_AT, EncounterFrame, EncounterFrameType, MAX_BUDGET, MAX_LEVEL, MAX_OFFERED,
-    Offered, Offers,
-};
-pub use frame::{Attachment, Beats, FoundWriter, MAX_BEATS, OpenFrame, OpenFrameType, PeersWriter};
+pub use custody::{CheckWriter, Checked, CustodyFrame, CustodyFrameType, place_of, proof_of};
+pub(crate) use custody::{MAX_CHECKED, STORED_ENVELOPE_AT, confirmation, confirmed_age};
+pub(crate) use encounters::{CARRIED_ENVELOPE_AT, MAX_BUDGET};
+pub use encounters::{EncounterFrame, EncounterFrameType, MAX_OFFERED, Offered, Offers};
+pub(crate) use frame::MAX_BEATS;
+pub use frame::{Attachment, Beats, FoundWriter, OpenFrame, OpenFrameType, PeersWriter};
 pub(crate) use gateway::{BEHIND, GATEWAY, Services, parse_behind};
 #[cfg(not(target_family = "wasm"))]
 pub(crate) use gateway::{MAX_BEHIND, emit_behind};
-pub use gossip::{
-    GossipFrame, GossipFrameType, GossipId, HaveWriter, Haves, MAX_GOSSIP, MAX_HAVES,
-};
+pub(crate) use gossip::MAX_GOSSIP;
+pub use gossip::{GossipFrame, GossipFrameType, GossipId, HaveWriter, Haves, MAX_HAVES};
 #[cfg(not(target_family = "wasm"))]
 pub(crate) use guests::{GUEST, GuestFrame, UNLISTED};
 pub(crate) use position::deciding_block;
 pub use position::{address_block, position_of};
+pub(crate) use ring::ROUTE_HOPS;
 pub use ring::{
-    LinksHead, Listed, Locator, MAX_LISTED, MAX_MEMBERS, Members, ROUTE_HEAD_LEN, ROUTE_HOPS,
-    RingFrame, RingFrameType, Slots,
+    LinksHead, Listed, Locator, MAX_LISTED, MAX_MEMBERS, Members, ROUTE_HEAD_LEN, RingFrame,
+    RingFrameType, Slots,
 };
 pub use roles::{
     Claim, MAX_CLAIMS, MAX_ROLE_FRAME, Order, Presence, RoleFrame, RoleFrameType, Vitals,

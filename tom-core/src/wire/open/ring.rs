@@ -12,7 +12,7 @@ pub const MAX_LISTED: usize = 112;
 /// The most members in a MEMBERS frame.
 pub const MAX_MEMBERS: usize = 8;
 /// The `hop` with which a ROUTE starts.
-pub const ROUTE_HOPS: u8 = 16;
+pub(crate) const ROUTE_HOPS: u8 = 16;
 /// The length of a ROUTE or REPLY without the frame inside it.
 pub const ROUTE_HEAD_LEN: usize = FRAME_HEAD_LEN + 13;
 

@@ -3,6 +3,7 @@ use std::vec::Vec;
 
 use proptest::prelude::*;
 
+use super::beat::BEAT_HEAD_LEN;
 use super::*;
 use crate::crypto::Tom1;
 use crate::error::DropReason;

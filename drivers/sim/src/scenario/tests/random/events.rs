@@ -1,6 +1,7 @@
 //! Random events and assertions.
 
 use super::*;
+use crate::scenario::Behaviour;
 
 impl Maker {
     pub(super) fn pick(&mut self) -> Pick {
