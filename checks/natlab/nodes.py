@@ -86,8 +86,7 @@ class Tom(Node):
         command = f"tom --json --log {programs.log_level} --data {self.data} node --no-lan {flags}"
         super().__init__(host, programs, command, low_ports)
         self.address = self.process.ready()["address"]
-        for stream in ("events", "listen"):
-            answers = self.ask(None, do=stream)
+        for answers in self.ask(None, do="events"), self.ask(None, do="listen", confirm=True):
             next(answers)
             threading.Thread(target=self.follow, args=[answers], daemon=True).start()
 
@@ -99,6 +98,8 @@ class Tom(Node):
             for answer in map(json.loads, control.makefile()):
                 if answer and "error" in answer:
                     raise Failure(f"node {self.host.name}: {answer['error']}")
+                if answer and "message" in answer:
+                    control.sendall(b'{"do":"taken"}\n')
                 yield answer
         raise Failure(f"node {self.host.name} has ended: {self.log.read_text()[-500:]}")
 

@@ -28,8 +28,11 @@ class Control:
         self._lines = ends.enter_context(connection.makefile("r"))
         self._connection = connection
 
-    def ask(self, do: str, **fields: Any) -> Fields:
+    def tell(self, do: str, **fields: Any) -> None:
         self._connection.sendall(json.dumps({"do": do} | fields).encode() + b"\n")
+
+    def ask(self, do: str, **fields: Any) -> Fields:
+        self.tell(do, **fields)
         return self.next()
 
     def next(self) -> Fields:
@@ -52,7 +55,7 @@ class Rust:
         self.address = self.place.split("@")[0]
         self.api = self.control()
         self._ears = self.control()
-        self._ears.ask("listen")
+        self._ears.ask("listen", confirm=True)
 
     def control(self) -> Control:
         return Control(self._ends, self.folder)
@@ -71,6 +74,7 @@ class Rust:
     def hear(self, text: str) -> Fields:
         while True:
             message: Fields = self._ears.next()["message"]
+            self._ears.tell("taken")
             if message["text"] == text:
                 return message
 

@@ -38,7 +38,7 @@ class Node(Rust):
         ends.callback(self.process.end)
         self.address = self.process.ready()["address"]
         self.api, self._ears = self.control(), self.control()
-        self._ears.ask("listen")
+        self._ears.ask("listen", confirm=True)
 
 
 class Client:

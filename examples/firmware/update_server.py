@@ -82,12 +82,13 @@ class Update:
         self.under_way.remove(offset)
 
     async def reports(self) -> AsyncIterator[tuple[bytes, int]]:
-        """The status and the offset in each report about this job. One that is lost comes again, so none is confirmed."""
+        """The status and the offset in each report about this job. One that is lost comes again, so each is confirmed at once."""
         async with connect(self.data) as api:
-            api.write(**{"do": "listen", "from": self.device})
+            api.write(**{"do": "listen", "from": self.device, "confirm": True})
             await api.read()  # listening
             while True:
                 payload = bytes.fromhex((await api.read())["message"]["hex"])
+                api.write(do="taken")
                 if len(payload) != HEAD.size:
                     continue
                 status, job, offset = HEAD.unpack(payload)

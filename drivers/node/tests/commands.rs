@@ -124,7 +124,7 @@ fn a_killed_node_leaves_nothing_that_stops_the_next() {
 fn a_node_on_another_machine_keeps_its_socket() {
     let dir = Dir::new("shared-disk");
     drop(Node::start(&dir, &["--listen", "127.0.0.1:0"]));
-    // Release 0.3 locks the first.
+    // A node in a read-only folder locks the first.
     for name in ["identity", "identity.lock"] {
         let lock = std::fs::File::open(dir.path().join(name)).unwrap();
         lock.lock().unwrap();

@@ -162,7 +162,11 @@ fn what_is_read_while_the_node_is_told_to_end_does_not_come_again() {
     let node = Pid::from_child(&two.node.process);
     // An idle listener's stream ends as soon as the node has noticed the signal.
     let mut idle = UnixStream::connect(two.dir.path().join("control")).unwrap();
-    writeln!(idle, r#"{{"do":"listen","from":"{SOMEBODY}"}}"#).unwrap();
+    writeln!(
+        idle,
+        r#"{{"do":"listen","from":"{SOMEBODY}","confirm":true}}"#
+    )
+    .unwrap();
     let mut idle = BufReader::new(idle);
     assert_eq!(answer(&mut idle)["listening"], true);
     kill_process(node, Signal::TERM).unwrap();
@@ -295,19 +299,6 @@ fn answer(lines: &mut impl BufRead) -> Value {
     let mut line = String::new();
     lines.read_line(&mut line).unwrap();
     serde_json::from_str(&line).unwrap()
-}
-
-#[test]
-fn commands_that_confirm_nothing_go_on_working() {
-    let two = Two::start("earlier");
-    two.write(&["one", "two"]);
-    let mut stream = UnixStream::connect(two.dir.path().join("control")).unwrap();
-    writeln!(stream, r#"{{"do":"listen","from":null}}"#).unwrap();
-    let mut lines = BufReader::new(stream);
-    assert_eq!(answer(&mut lines)["listening"], true);
-    assert_eq!(answer(&mut lines)["message"]["text"], "one");
-    assert_eq!(answer(&mut lines)["message"]["text"], "two");
-    wait_for("taken", || status(&two.dir)["waiting"] == 0);
 }
 
 #[test]

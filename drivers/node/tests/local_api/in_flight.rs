@@ -78,7 +78,7 @@ fn lone_messages_and_bursts_keep_their_order() {
         sent += count;
     }
     let mut reader = Api::unix(&dir);
-    reader.ask(json!({ "do": "listen" }));
+    reader.ask(json!({ "do": "listen", "confirm": true, "window": sent }));
     for tag in 0..sent {
         assert_eq!(
             reader.next().unwrap()["message"]["hex"],

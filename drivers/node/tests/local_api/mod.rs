@@ -1,10 +1,10 @@
 //! The local API, used as a program in another language would use it.
 
 mod clients;
-mod compatibility;
 mod generated;
 mod in_flight;
 mod multiplex;
+mod old_node;
 mod people;
 mod queues;
 mod receiving;

@@ -35,6 +35,26 @@ fn a_client_that_dies_before_confirming_loses_no_message() {
 }
 
 #[test]
+fn listening_without_confirm_is_refused_with_the_remedy_and_takes_no_message() {
+    let [dir, from] = ["unconfirming", "sender"].map(Dir::new);
+    let node = start(&dir, &[]);
+    let _sender = start(&from, &["--peer", &node.peer]);
+    let sent = Api::unix(&from).deliver(&node, "01");
+    let mut client = Api::unix(&dir);
+    for listen in [
+        json!({ "do": "listen" }),
+        json!({ "do": "listen", "confirm": false, "window": 8 }),
+    ] {
+        let refusal = client.ask(listen);
+        assert_eq!(refusal["code"], "invalid");
+        let text = refusal["error"].as_str().unwrap();
+        assert!(text.contains(r#""confirm":true"#), "{text}");
+        assert!(text.contains("taken"), "{text}");
+    }
+    assert_eq!(client.receive()["id"], sent["id"]);
+}
+
+#[test]
 fn after_a_crash_of_the_node_only_the_unconfirmed_message_comes_again() {
     let [dir, from] = ["crashing", "sender"].map(Dir::new);
     let node = start(&dir, &[]);

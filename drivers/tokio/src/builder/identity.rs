@@ -38,7 +38,7 @@ pub(crate) fn try_lock(path: &Path) -> Result<IdentityLock, Error> {
     let Ok(identity) = File::open(path) else {
         return Ok(IdentityLock::default());
     };
-    // Release 0.3 locks the identity itself, as does a node whose directory is read-only.
+    // A node whose directory is read-only locks the identity itself, as may one that still runs from before an upgrade.
     let attempts = match open_lock_file(path) {
         Ok(file) => vec![Locked::new(file), Locked::shared(identity)],
         Err(_) if cfg!(windows) => vec![Locked::shared(identity)],
@@ -67,13 +67,13 @@ pub(super) async fn lock(path: &Path) -> Result<IdentityLock, Error> {
     try_lock(path)
 }
 
-/// Releases before 0.3 take no lock, but their command answers here.
+/// A node that still runs from before an upgrade may have taken no lock, but it answers here.
 fn serves_local_api(dir: &Path) -> bool {
     #[cfg(unix)]
     return std::os::unix::net::UnixStream::connect(dir.join("control")).is_ok();
     #[cfg(not(unix))]
     {
-        let _no_such_releases = dir;
+        let _has_no_socket = dir;
         false
     }
 }

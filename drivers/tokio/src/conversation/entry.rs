@@ -17,14 +17,6 @@ const SHORT_ID: usize = 16;
 /// A post expires this long after it was written.
 pub const POST_LIFE_SECS: i64 = 86_100;
 
-/// In Unix seconds. A node of release 0.3 tells only when the post expires.
-pub fn time_of_writing(post: &Post) -> i64 {
-    match post.written {
-        0 => i64::from(post.expires) - POST_LIFE_SECS,
-        written => written.into(),
-    }
-}
-
 /// A message, a post or a file. Its JSON is a line of the history of `tom ui`, so its fields have to stay.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -112,7 +104,6 @@ impl Entry {
 
     pub fn received(message: &Message) -> Self {
         let mut entry = Self::new(&message.from, &message.from, &message.id);
-        // A node of release 0.1 does not say when a message was written.
         if let Some(time) = &message.time
             && let Ok(written) = time.parse::<Timestamp>()
         {
@@ -135,7 +126,7 @@ impl Entry {
             None => String::from_utf8_lossy(&post.hex.0).into_owned(),
         };
         Self {
-            time: time_of_writing(post),
+            time: post.written.into(),
             order: post.order.to_string(),
             text,
             file: json!(post.file),

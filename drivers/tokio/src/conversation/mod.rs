@@ -19,8 +19,6 @@ mod lines;
 mod update;
 
 pub use delivery::{DeliveryState, Progress, is_proven_by_all, meaning};
-pub use entry::{
-    Attachment, Entry, Key, POST_LIFE_SECS, Route, is_person, short_id, time_of_writing,
-};
+pub use entry::{Attachment, Entry, Key, POST_LIFE_SECS, Route, is_person, short_id};
 pub use lines::{Change, Line, Lines};
 pub use update::Update;

@@ -1,8 +1,7 @@
 //! The answers that only the local API has, as `api/connection.json` describes them. The server writes
 //! them, and the command reads them.
 //!
-//! Addresses stay text here, since checking one costs more than printing a message. So do ids, since a node of an
-//! earlier release gives them in other lengths.
+//! Addresses and ids stay text here, since checking an address costs more than printing a message.
 #![expect(missing_docs, reason = "the manual describes the fields")]
 
 use tom_engine::api::Hex;
@@ -53,7 +52,7 @@ answers! {
     Listening {
         /// Missing in the messages between those two.
         listening: Option<bool>,
-        /// The node keeps each message until it is confirmed.
+        /// Always true: the node keeps each message until it is confirmed.
         confirm: bool,
         /// How many other listeners share these messages.
         others: u64,
@@ -91,8 +90,7 @@ answers! {
         direct: bool,
         in_session: bool,
         late: bool,
-        /// A node of an earlier release does not say it.
-        protection: Option<String>,
+        protection: String,
         /// The address that handed it over.
         neighbour: String,
         declared: Vec<Relay>,

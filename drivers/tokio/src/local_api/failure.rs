@@ -62,10 +62,7 @@ impl Failure {
     pub fn from_json(answer: &Value) -> Option<Self> {
         let text = answer["error"].as_str()?.to_owned();
         let is_input = answer["input"].as_bool()?;
-        let code = match answer["code"].as_str() {
-            Some(name) => Code::from_name(name),
-            None => Code::of_released(&text).or(is_input.then_some(Code::Invalid)),
-        };
+        let code = answer["code"].as_str().and_then(Code::from_name);
         let code = code.unwrap_or(Code::Failed);
         Some(Self {
             text,

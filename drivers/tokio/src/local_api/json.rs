@@ -43,12 +43,12 @@ pub async fn status(client: &Client) -> Result<Value, Error> {
             .into();
     }
     let driver = DriverStatus {
-        release: Some(env!("CARGO_PKG_VERSION").into()),
+        release: env!("CARGO_PKG_VERSION").into(),
         listen: report.listen.to_string(),
         tcp: report.tcp.iter().map(ToString::to_string).collect(),
         proxy: report.proxy.map(|proxy| proxy.to_string()),
         proxy_fails: report.proxy_fails,
-        reachability: Some(reachability(&report.reachability)),
+        reachability: reachability(&report.reachability),
         radio: report.radio.as_ref().map(radio),
         carriers,
         waiting: report.waiting as u64,
@@ -88,8 +88,7 @@ pub(super) struct MessageAnswer {
 pub(super) struct MessageAnswers([Option<(Address, String)>; 2]);
 
 impl MessageAnswers {
-    /// A client of release 0.1 expects only half of the id.
-    pub(super) fn of(&mut self, message: &Message, whole_id: bool) -> MessageAnswer {
+    pub(super) fn of(&mut self, message: &Message) -> MessageAnswer {
         fn text(last: &mut Option<(Address, String)>, key: Address) -> String {
             last.take_if(|(known, _)| *known != key);
             last.get_or_insert_with(|| (key, key.to_string())).1.clone()
@@ -103,11 +102,11 @@ impl MessageAnswers {
             direct: message.neighbour == message.from,
             from: text(from, message.from),
             hex: Hex(message.bytes.clone()),
-            id: Hex(message.id.reference.0.repeat(1 + usize::from(whole_id))).to_string(),
+            id: Hex(message.id.reference.0.repeat(2)).to_string(),
             in_session: message.in_session,
             late: message.late,
             neighbour: text(neighbour, message.neighbour),
-            protection: Some(message.protection.name().into()),
+            protection: message.protection.name().into(),
             text: std::str::from_utf8(&message.bytes).ok().map(String::from),
             time: written.map(|time| time.to_string()),
         };

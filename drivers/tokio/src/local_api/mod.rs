@@ -82,11 +82,11 @@ pub enum Request {
         #[serde(skip_serializing_if = "Option::is_none")]
         port: Option<String>,
     },
-    /// Stream waiting and new messages, from one sender or from all senders without their own listener. A message is
-    /// confirmed when it is written to the socket or, with `confirm`, when `Taken` comes back. Until then, no more than
-    /// `window` are sent.
+    /// Stream waiting and new messages, from one sender or from all senders without their own listener. A message
+    /// stays with the node until `Taken` comes back. Until then, no more than `window` are sent.
     Listen {
         from: Option<String>,
+        /// Must be true. A client that leaves it out would send no `Taken`, and hang after one message.
         #[serde(default)]
         confirm: bool,
         #[serde(skip_serializing_if = "Option::is_none")]

@@ -30,6 +30,8 @@ use crate::{Address, Client, Outgoing, Port};
 const ACCEPT_AGAIN: Duration = Duration::from_secs(1);
 /// How long shutdown waits for a reader to confirm its message.
 const READS: Duration = Duration::from_secs(2);
+const NEEDS_CONFIRM: &str =
+    r#"`listen` needs "confirm":true; add that, and send {"do":"taken"} after each message"#;
 
 /// The listeners and their files, removed when the node ends.
 #[derive(Debug)]
@@ -258,15 +260,13 @@ async fn answer(
             return send(client, outgoing(&request, recipient)?, wait, out).await;
         }
         Request::Follow { .. } => return follow(client, outgoing(&request, recipient)?, out).await,
+        Request::Listen { confirm: false, .. } => bail!(WrongInput(NEEDS_CONFIRM.into())),
         Request::Listen {
-            from,
-            confirm,
-            window,
-            port,
+            from, window, port, ..
         } => {
             let port = named_port(port.as_deref())?;
             let from = from.as_deref().map(address).transpose()?;
-            let window = confirm.then_some(window.unwrap_or(1));
+            let window = window.unwrap_or(1);
             return listen(client, (port, from), window, server.ends.subscribe(), out).await;
         }
         Request::Taken { .. } | Request::Stop => return Ok(()),

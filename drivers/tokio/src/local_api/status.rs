@@ -1,6 +1,4 @@
 //! The answer to `status`: the engine's reply, as far as the command reads it, and what the driver adds.
-//!
-//! A field is an `Option` where the command has to tell that a node of an earlier release lacks it.
 #![expect(missing_docs, reason = "the manual describes the fields")]
 
 use tom_engine::api::reply::{
@@ -20,7 +18,7 @@ answers! {
         doubts_grants: bool,
         has_joined: bool,
         clock_ahead_s: i64,
-        role: Option<String>,
+        role: String,
         score: Score,
         vital_signs: VitalSigns,
         slowed: Vec<Slowed>,
@@ -37,7 +35,7 @@ answers! {
     }
     /// What the driver adds.
     DriverStatus {
-        release: Option<String>,
+        release: String,
         listen: String,
         /// Where the node accepts links over TCP.
         tcp: Vec<String>,
@@ -48,7 +46,7 @@ answers! {
         waiting: u64,
         store: String,
         copied: bool,
-        reachability: Option<Reachability>,
+        reachability: Reachability,
         radio: Option<Radio>,
         carriers: Vec<CarrierState>,
     }
@@ -73,7 +71,7 @@ answers! {
         peer: String,
         remote: String,
         tcp_remote: Option<String>,
-        transport: Option<String>,
+        transport: String,
         dialed: bool,
         age_s: u64,
         rtt_us: u64,
@@ -84,7 +82,7 @@ answers! {
         peers: u64,
         serves: bool,
         position: Option<String>,
-        homes: Option<u64>,
+        homes: u64,
         no_room: bool,
         subnets: u64,
         size: u64,
@@ -93,7 +91,7 @@ answers! {
         kept_bytes: u64,
     }
     VitalSigns {
-        probes: Option<u64>,
+        probes: u64,
         delivered_percent: Option<u64>,
         probe_delay_ms: Option<u64>,
         lost_percent: Option<u64>,

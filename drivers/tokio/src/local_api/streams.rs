@@ -61,19 +61,19 @@ pub(super) async fn follow(
 }
 
 /// Streams messages until the client sends another request or disconnects, or the node stops. An unconfirmed message
-/// goes to the next listener. Without a window, the client confirms nothing.
+/// goes to the next listener.
 pub(super) async fn listen(
     client: &Client,
     filter: (Port, Option<crate::Address>),
-    window: Option<usize>,
+    window: usize,
     mut ends: watch::Receiver<bool>,
     connection: &mut Connection,
 ) -> anyhow::Result<()> {
     let mut messages = Messages::new(client.inner.inbox.clone(), filter);
-    let (confirm, window) = (window.is_some(), window.unwrap_or(1).clamp(1, MAX_WINDOW));
+    let window = window.clamp(1, MAX_WINDOW);
     let listening = super::answers::Listening {
         listening: Some(true),
-        confirm,
+        confirm: true,
         others: messages.others() as u64,
     };
     connection.put(&listening).await?;
@@ -105,28 +105,22 @@ pub(super) async fn listen(
         while let Some(held) = next.take() {
             if held.is_old_probe() {
                 let _unseen = held.take();
-            } else if confirm {
-                connection.queue(&answers.of(&held, true))?;
-                unconfirmed.push_back(held);
             } else {
-                connection.put(&answers.of(&held, false)).await?;
-                let _taken = held.take();
+                connection.queue(&answers.of(&held))?;
+                unconfirmed.push_back(held);
             }
             if connection.has_batch() {
                 connection.flush().await?;
-            } else if confirm && unconfirmed.len() < window {
+            } else if unconfirmed.len() < window {
                 next = messages.next_held().now_or_never().flatten();
             }
         }
     }
-    if confirm {
-        drop(unconfirmed);
-        let durable = client.in_pump(crate::pump::Pump::once_durable).await?;
-        let stored = durable.await.map_err(|_| crate::Error::Stopped)?;
-        stored.map_err(crate::Error::from)?;
-        connection.put(&json!({ "listening": false })).await?;
-    }
-    Ok(())
+    drop(unconfirmed);
+    let durable = client.in_pump(crate::pump::Pump::once_durable).await?;
+    let stored = durable.await.map_err(|_| crate::Error::Stopped)?;
+    stored.map_err(crate::Error::from)?;
+    Ok(connection.put(&json!({ "listening": false })).await?)
 }
 
 /// The places of the messages that a `taken` with these fields confirms.

@@ -111,12 +111,11 @@ async fn in_the_local_api_only_handled_proves_without_the_disk() {
     let pair = Pair::new(&place).await;
     let dir = place.path().parent().unwrap();
     let _served = pair.reader.serve_local_api(dir).unwrap();
-    let confirming = r#"{"do":"listen","confirm":true}"#;
-    for (listen, taken, is_early) in [
-        (confirming, r#"{"do":"taken","handled":true}"#, true),
-        (confirming, r#"{"do":"taken","handled":false}"#, false),
-        (confirming, r#"{"do":"taken"}"#, false),
-        (r#"{"do":"listen"}"#, r#"{"do":"stop"}"#, false),
+    let listen = r#"{"do":"listen","confirm":true}"#;
+    for (taken, is_early) in [
+        (r#"{"do":"taken","handled":true}"#, true),
+        (r#"{"do":"taken","handled":false}"#, false),
+        (r#"{"do":"taken"}"#, false),
     ] {
         let read = async {
             let socket = crate::local_api::socket(dir);
@@ -133,6 +132,6 @@ async fn in_the_local_api_only_handled_proves_without_the_disk() {
                 .unwrap();
         };
         let is_proven = pair.is_proven_without_disk(read).await;
-        assert_eq!(is_proven, is_early, "{listen} {taken}");
+        assert_eq!(is_proven, is_early, "{taken}");
     }
 }

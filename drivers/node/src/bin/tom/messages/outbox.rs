@@ -59,9 +59,8 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     Ok(DONE)
 }
 
-fn describe(message: &Answer<Unsettled>, people: &who::Directory) -> String {
-    // A node of an earlier release gives ids whose halves differ, and `tom send` has printed both. An `Id` keeps one.
-    let id = message.json["id"].as_str().unwrap_or_default();
+fn describe(message: &Unsettled, people: &who::Directory) -> String {
+    let id = message.id;
     let to = people.name(&message.to.to_string());
     let (state, meaning) = say::progress(
         message.state.0.name(),

@@ -3,7 +3,7 @@
 use clap::Args;
 use tom::api::{Address, request};
 
-use crate::shared::decisions::{ask, change, list};
+use crate::shared::decisions::{change, list};
 use crate::shared::people::who::{self, Directory};
 use crate::shared::{Common, WrongInput};
 
@@ -46,10 +46,6 @@ pub(crate) async fn run(common: &Common, args: PortArgs) -> anyhow::Result<()> {
         args.anybody || !open.allow.is_empty(),
         WrongInput("say who may write to it, with --allow WHO or --anybody".into())
     );
-    if args.require_hybrid {
-        // A node of release 0.3 would open the port without that. It refuses this request.
-        ask(common, request::Contacts::new().into()).await?;
-    }
     change(common, open.into(), done).await
 }
 

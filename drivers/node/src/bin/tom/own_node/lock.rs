@@ -78,7 +78,7 @@ pub(crate) fn run(common: &Common, args: &LockArgs) -> anyhow::Result<u8> {
         }
         return print(common, &dir.join(name));
     }
-    // A node of a release before 0.3 shows only in this way.
+    // A node that still runs from before an upgrade may have taken no lock.
     ensure!(!tom::local_api::is_served(&dir), LockError::InUse(dir));
     let Some(locked) = locked else {
         ensure!(

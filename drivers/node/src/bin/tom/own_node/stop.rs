@@ -5,7 +5,8 @@ use std::time::Duration;
 use anyhow::ensure;
 use serde_json::json;
 use tokio::time::{Instant, sleep};
-use tom::api::request;
+use tom::api::{Code, request};
+use tom::local_api::Failure;
 
 use crate::shared::control::{Connection, Request};
 use crate::shared::output::warnings;
@@ -20,8 +21,9 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     let node = Connection::find(common).await?;
     let stopped = node.is_some();
     if let Some(mut node) = node {
+        node.allow_any_version();
         warnings::warn_of_unkept(node.call(request::Deposit::new()).await.ok());
-        node.tell(&Request::Shutdown).await?;
+        node.tell(&Request::Shutdown).await.map_err(explain)?;
         let end = Instant::now() + PATIENCE;
         while common.api_file.is_none() && tom::local_api::is_in_use(&dir) {
             ensure!(
@@ -38,4 +40,14 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     };
     common.report(json!({ "stopped": stopped }), text);
     Ok(DONE)
+}
+
+/// Only a node that does not know the request blames it.
+fn explain(error: anyhow::Error) -> anyhow::Error {
+    if !tom::local_api::is_input(&error) {
+        return error;
+    }
+    let text =
+        "the running node is too old to be asked to end; end its process, with Ctrl-C or `kill`";
+    Failure::new(Code::Unsupported, text).into()
 }

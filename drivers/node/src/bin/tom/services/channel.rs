@@ -44,15 +44,11 @@ impl<'a> Channels<'a> {
         }
     }
 
-    /// They share one connection, unless the node is of a release without `multiplex`.
+    /// They share one connection.
     pub(super) async fn shared(common: &'a Common) -> anyhow::Result<Self> {
         let node = Connection::running(common).await?;
-        let shared = node.share().await.ok().map(tokio::sync::Mutex::new);
+        let shared = Some(tokio::sync::Mutex::new(node.share().await?));
         Ok(Self { common, shared })
-    }
-
-    pub(super) const fn are_shared(&self) -> bool {
-        self.shared.is_some()
     }
 
     pub(super) async fn open(&self) -> anyhow::Result<Channel> {

@@ -95,11 +95,6 @@ impl OfferArgs {
 }
 
 impl Offer<'_> {
-    /// Whether its streams share one connection to the node.
-    pub(super) const fn shares_connection(&self) -> bool {
-        self.channels.are_shared()
-    }
-
     /// Handles up to `limit` streams at a time until the command is asked to end. Further ones wait in the node.
     ///
     /// A stream that `handle` neither reads nor writes is refused, and its caller tries the next provider.
@@ -144,22 +139,16 @@ impl Offer<'_> {
     }
 
     async fn accept(&self) -> anyhow::Result<(Caller, Stream)> {
-        loop {
-            let mut node = self.channels.open().await?;
-            let accepted = node
-                .call(request::Accept::new(self.serve.service.clone()))
-                .await?;
-            let stream = Stream::new(&self.channels, node, accepted.stream).await?;
-            if accepted.request.is_none() {
-                let caller = Caller {
-                    address: accepted.from.to_string(),
-                    rights: accepted.rights,
-                };
-                return Ok((caller, stream));
-            }
-            // A node of release 0.5 or earlier ignores `no_calls`.
-            stream.close(self.common).await;
-        }
+        let mut node = self.channels.open().await?;
+        let accepted = node
+            .call(request::Accept::new(self.serve.service.clone()))
+            .await?;
+        let stream = Stream::new(&self.channels, node, accepted.stream).await?;
+        let caller = Caller {
+            address: accepted.from.to_string(),
+            rights: accepted.rights,
+        };
+        Ok((caller, stream))
     }
 
     pub(crate) fn note(&self, caller: &Caller, what: &str) {

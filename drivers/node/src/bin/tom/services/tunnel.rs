@@ -35,8 +35,6 @@ use crate::shared::{Common, DONE, WrongInput};
 
 /// As many as a node has streams.
 const MAX_CONNECTIONS: usize = 4_096;
-/// With a node of release 0.3 each takes two connections to it, and it allows 128 over TCP.
-const MAX_CONNECTIONS_WITH_OLD_NODE: usize = 48;
 /// The open files that the command needs besides its TCP connections.
 const OTHER_FILES: usize = 16;
 /// So many connections to the server are being made at a time, so that a burst does not overflow its backlog.
@@ -178,12 +176,7 @@ async fn expose_port(
     let places = Places::new(capacity);
     let dials = Semaphore::new(MAX_DIALS);
     // A stream that waits for a place takes no file.
-    let max_streams = if offer.shares_connection() {
-        MAX_CONNECTIONS
-    } else {
-        MAX_CONNECTIONS_WITH_OLD_NODE
-    };
-    let serving = offer.run(max_streams, async |caller, stream| {
+    let serving = offer.run(MAX_CONNECTIONS, async |caller, stream| {
         check_rights(args, caller, stream).await?;
         let _place = match places.try_take(&caller.address) {
             Some(place) => place,
@@ -267,16 +260,11 @@ async fn listen(common: &Common, named: &TargetArgs, at: SocketAddr) -> anyhow::
     say::never_wait();
     let text = format!("listening on {at}; end with Ctrl-C");
     common.report(json!({ "listening": at }), text);
-    let capacity = if channels.are_shared() {
-        capacity()
-    } else {
-        MAX_CONNECTIONS_WITH_OLD_NODE
-    };
     let tunnel = Tunnel {
         common,
         target,
         channels,
-        capacity,
+        capacity: capacity(),
         accepted: Cell::new(0),
         connected: Cell::new(0),
     };

@@ -13,5 +13,5 @@ pub(crate) async fn prepare(common: &Common, peer: tom::Address) {
         let mut node = Connection::find(common).await.ok()??;
         node.call(request::Prepare::new(peer.into())).await.ok()
     };
-    let _may_be_busy_or_older = tokio::time::timeout(PREPARE_PATIENCE, asked).await;
+    let _may_be_busy = tokio::time::timeout(PREPARE_PATIENCE, asked).await;
 }

@@ -11,7 +11,7 @@ pub(crate) async fn block(
     node: &mut Connection,
     address: Address,
 ) -> anyhow::Result<(serde_json::Value, Option<String>)> {
-    // A node of release 0.6 lists none, and cancels none.
+    // A router's node has none.
     let before = open(node).await.unwrap_or_default();
     let request = request::Block::new(address.into());
     let answer = node.call_for_json(request.into()).await?;

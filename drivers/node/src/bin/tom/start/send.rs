@@ -8,7 +8,7 @@ use anyhow::Context;
 use clap::Args;
 use serde_json::json;
 use tom::api::{Code, Id, reply, request};
-use tom::local_api::answers::{Delivery, Version};
+use tom::local_api::answers::Delivery;
 use tom::{Outgoing, local_api};
 use tom_host::duration;
 
@@ -23,8 +23,6 @@ const TOO_LONG: u64 = 80 << 10;
 const MAX_LIFE_S: u32 = 86_100;
 /// Another node allows for clocks that differ, but a device does not. Spec DEV-25.
 const LIFE_IS_OVER: &str = "its life is over: no device runs it any more, but a computer may take it for five more minutes";
-/// From this version of the local API on, `send` takes a lifetime.
-const API_WITH_LIFE: u32 = 6;
 
 const NO_ROOM: &str =
     "waiting for the node to accept the message; its disk or its outbox may be full";
@@ -126,22 +124,8 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
         meet::beside_node(common, &args.join, who.invite.as_ref(), &mut node).await?;
         who.introduce(&mut node).await?;
         meet::watch(common, None, to);
-        if port.is_some() {
-            // An older node would ignore the port.
-            node.call(request::Ports::new()).await?;
-        }
-        if args.require_hybrid {
-            // An older node would ignore that too.
-            node.call(request::Encryption::new(to.into())).await?;
-        }
-        if args.life.is_some() && node.ask::<Version>(&Request::Version).await?.api < API_WITH_LIFE
-        {
-            anyhow::bail!(
-                "the running node is too old for --life, and would ignore it; restart it"
-            );
-        }
         let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
-        node.put(&Request::Send {
+        let request = Request::Send {
             tag: None,
             to: to.to_string(),
             hex: say::hex(&bytes),
@@ -152,8 +136,8 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
             trace: false,
             quiet: false,
             automatic: false,
-        })
-        .await?;
+        };
+        accepted(node.put(&request)).await??;
         let after_the_wait = if outlasts_life {
             LIFE_IS_OVER
         } else {
@@ -251,15 +235,13 @@ async fn follow(
     };
     warnings::warn(&status);
     // Only the outbox tells of carriers.
-    let outbox = node.call_with_json(request::Outbox::new()).await;
-    let outbox = outbox.map(Answer::into_items).unwrap_or_default();
+    let outbox = node.call(request::Outbox::new()).await.unwrap_or_default();
     let id: Option<Id> = outcome.delivery.id.parse().ok();
     if let Some(message) = outbox.iter().find(|message| Some(message.id) == id) {
         outcome.carriers = message.carriers;
         let path = node.call(request::Path::new(message.id)).await;
         outcome.is_classical = is_classical(path.ok().flatten());
-        // As the node has said it, so null if it is of a release without roaming.
-        let carriers = json!({ "carriers": message.json["carriers"] });
+        let carriers = json!({ "carriers": message.carriers });
         add_fields(&mut outcome.delivery.json, carriers);
         say_obstacle(message);
     }

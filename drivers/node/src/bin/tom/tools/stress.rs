@@ -34,8 +34,7 @@ const SHORTEST_PHASE: Duration = Duration::from_micros(1);
     after_help = "The recipient needs no program for this: like `tom trace`, it sends ordinary messages, which \
                   expire after the wait. Up to 32 are under way at a time. A delay lasts from the node's accepting a \
                   message to its proof. The burst is left out if no ping was proven.\n\n\
-                  The recipient discards them. Only a router or a node of release 0.4 or earlier keeps them in its \
-                  inbox until something listens there.\n\n\
+                  The recipient discards them. Only a router keeps them in its inbox until something listens there.\n\n\
                   Exit code 3: a message was not sent, or not proven delivered."
 )]
 pub(crate) struct StressArgs {
@@ -238,9 +237,12 @@ async fn phases(args: &StressArgs, host: &Host, to: String) -> anyhow::Result<(P
 /// Sends one message. Returns `None` if it is not proven within `wait`.
 async fn prove(host: &Host, message: &Request, wait: Duration) -> anyhow::Result<Option<Proof>> {
     let mut node = host.talk().await?;
-    node.put(message).await?;
     let mut last = Answer::empty()?;
-    let proven = tokio::time::timeout(wait, trace::furthest(&mut node, &mut last)).await;
+    let following = async {
+        node.put(message).await?;
+        trace::furthest(&mut node, &mut last).await
+    };
+    let proven = tokio::time::timeout(wait, following).await;
     let has_ended = proven.is_ok();
     proven.unwrap_or(Ok(()))?;
     if !last.delivered {

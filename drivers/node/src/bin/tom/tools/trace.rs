@@ -96,8 +96,8 @@ pub(crate) async fn furthest(
 
 /// The path of a message whose proof was given `wait` to come.
 ///
-/// The relays come in a message of their own, which a recipient of release 0.1 never sends. So they get only a quarter
-/// of that time.
+/// The relays come in a message of their own, which not every recipient sends. So they get only a quarter of that
+/// time.
 pub(crate) async fn path(
     node: &mut Connection,
     last: &Delivery,

@@ -41,7 +41,7 @@ pub(super) async fn is_meant(common: &Common, given: &str) -> bool {
     let Ok(Some(mut node)) = Connection::find(common).await else {
         return false;
     };
-    // A node of an earlier release has no groups.
+    // A router's node has no groups.
     let all = node.call(request::Groups::new()).await.unwrap_or_default();
     let meant = named::meant(&all, given);
     let is_joined = meant.iter().any(|group| group.state == GroupState::Member);

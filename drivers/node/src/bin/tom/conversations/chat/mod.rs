@@ -85,7 +85,7 @@ pub(crate) async fn run(common: &Common, args: ChatArgs) -> anyhow::Result<u8> {
         screen: &screen,
         lines: Lines::default(),
     };
-    let mut post = Post::open(host.talk().await?, who.address.to_string()).await;
+    let mut post = Post::new(host.talk().await?, who.address.to_string());
     let ended = tokio::select! {
         ended = chat.talk(common, typed, &mut post, args.wait) => ended.map(|()| DONE),
         () = ending::requested(false) => Ok(code_if_cut_short()),

@@ -1,6 +1,6 @@
 //! Hands a chat's lines to the node, many at a time, and reads what becomes of them.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::io;
 use std::time::Duration;
 
@@ -8,8 +8,7 @@ use anyhow::Context;
 use jiff::Timestamp;
 use serde_json::Value;
 use tokio::time::Instant;
-use tom::local_api::Failure;
-use tom::local_api::answers::{Delivery, Version};
+use tom::local_api::answers::Delivery;
 use tom::local_api::lines::take_tag;
 
 use super::gone;
@@ -25,8 +24,6 @@ const FLOWING: Duration = Duration::from_millis(100);
 const UNDER_WAY: usize = 1_024;
 /// Longer than any message lives.
 const UNTIL_SETTLED_MS: u64 = 25 * 3_600_000;
-/// The version of the local API that brought tags.
-const API_WITH_TAGS: u32 = 2;
 
 /// What the node says about a line, which is known by its number.
 pub(super) enum News {
@@ -45,10 +42,6 @@ pub(super) enum News {
 pub(super) struct Post {
     node: Connection,
     to: String,
-    /// A node of release 0.1 or 0.2 knows no tags, and takes one line at a time.
-    has_tags: bool,
-    /// The answers of such a node, each with the number of its line.
-    answers: VecDeque<(u64, Value)>,
     number: u64,
     pub(super) unaccepted: BTreeMap<u64, Box<Line>>,
     /// Since when the node has had lines and accepted none.
@@ -57,13 +50,10 @@ pub(super) struct Post {
 }
 
 impl Post {
-    pub(super) async fn open(mut node: Connection, to: String) -> Self {
-        let version = node.ask::<Version>(&Request::Version).await;
+    pub(super) fn new(node: Connection, to: String) -> Self {
         Self {
-            has_tags: version.is_ok_and(|version| version.api >= API_WITH_TAGS),
             node,
             to,
-            answers: VecDeque::new(),
             number: 0,
             unaccepted: BTreeMap::new(),
             waits_since: Instant::now(),
@@ -73,9 +63,7 @@ impl Post {
 
     /// How many more lines it takes now.
     pub(super) fn room(&self, unproven: usize) -> usize {
-        let window = if !self.has_tags {
-            1
-        } else if self.last_settled.elapsed() < FLOWING {
+        let window = if self.last_settled.elapsed() < FLOWING {
             WINDOW.min(UNDER_WAY.saturating_sub(unproven))
         } else {
             WINDOW
@@ -101,7 +89,6 @@ impl Post {
                 entry.time = at.as_second();
                 self.unaccepted
                     .insert(self.number, Box::new(Line::new(entry)));
-                let wait_ms = if self.has_tags { UNTIL_SETTLED_MS } else { 0 };
                 requests.push(Request::Send {
                     port: None,
                     life_s: None,
@@ -111,35 +98,16 @@ impl Post {
                     automatic: false,
                     to: self.to.clone(),
                     hex: say::hex(&line),
-                    wait_ms,
+                    wait_ms: UNTIL_SETTLED_MS,
                     tag: Some(self.number),
                 });
             }
         }
-        patience::accepted(self.node.put_all(&requests)).await??;
-        if !self.has_tags && !requests.is_empty() {
-            let answer = self.untagged_answer().await?;
-            self.answers.push_back((self.number, answer));
-        }
-        Ok(())
-    }
-
-    /// A node without tags answers a line twice, unless it refuses it. The later answer counts.
-    async fn untagged_answer(&mut self) -> anyhow::Result<Value> {
-        let first = patience::accepted(self.node.answer_or_error()).await??;
-        let first = first.ok_or_else(gone)?;
-        if Failure::from_json(&first).is_some() {
-            return Ok(first);
-        }
-        let second = self.node.answer::<Delivery>().await?;
-        Ok(second.ok_or_else(gone)?.json)
+        patience::accepted(self.node.put_all(&requests)).await?
     }
 
     /// The next answer, with the number of its line. Safe to cancel.
     async fn next_answer(&mut self) -> anyhow::Result<(u64, Value)> {
-        if let Some(numbered) = self.answers.pop_front() {
-            return Ok(numbered);
-        }
         let mut answer = self.node.answer_or_error().await?.ok_or_else(gone)?;
         // The tag is the chat's own, so `--json` does not pass it on.
         let number = take_tag(&mut answer);

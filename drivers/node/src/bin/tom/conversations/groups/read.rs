@@ -12,7 +12,6 @@ use tom::api::reply::Post;
 use tom::api::{Code, Hex, request};
 
 use super::named::{Group, GroupArg};
-use crate::conversations::conversation::time_of_writing;
 use crate::messages::transfer;
 use crate::shared::control::{Answer, add_fields, patience};
 use crate::shared::output::say;
@@ -87,7 +86,7 @@ impl ReadPost {
 }
 
 fn written(post: &Post) -> Timestamp {
-    Timestamp::from_second(time_of_writing(post)).unwrap_or_default()
+    Timestamp::from_second(post.written.into()).unwrap_or_default()
 }
 
 /// The time in the user's zone, as in RFC 3339.

@@ -303,13 +303,6 @@ pub(super) async fn admin(common: &Common, args: AdminArgs) -> anyhow::Result<u8
     let role = if args.remove {
         "no admin"
     } else if args.owner {
-        // A node of release 0.3 ignores the field.
-        let owner = look_up(&mut group).await?.map(|now| now.owner.0);
-        anyhow::ensure!(
-            owner == Some(who.address),
-            "the running node is too old to hand a group over, and has made {} an admin; restart it",
-            who.shown
-        );
         "the owner"
     } else {
         "an admin"

@@ -146,7 +146,7 @@ fn status(model: &Model<'_>) -> String {
     };
     format!(
         " {name} · role: {} · {links}{disk}{history}{dropped}",
-        status.role.as_deref().unwrap_or_default()
+        status.role
     )
 }
 

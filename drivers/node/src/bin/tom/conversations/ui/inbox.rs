@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use anyhow::ensure;
 use tom::api::request::SlowStrangers;
-use tom::local_api::answers::{Message, Version};
+use tom::local_api::answers::Message;
 
 use super::model::Model;
 use crate::conversations::conversation::Key;
@@ -14,13 +14,9 @@ use crate::shared::output::say;
 const MAX_UNCONFIRMED: usize = 256;
 /// When that many are held, this many of the oldest of strangers give way.
 const MAY_GIVE_WAY: usize = MAX_UNCONFIRMED / 4;
-/// The version of the local API from which `taken` can name a message.
-const API_WITH_SINGLE_CONFIRMATION: u32 = 3;
 
 pub(super) struct Inbox {
     node: Connection,
-    /// A node of an earlier release confirms only the oldest.
-    confirms_any: bool,
     /// Oldest first.
     unconfirmed: VecDeque<Key>,
 }
@@ -28,17 +24,14 @@ pub(super) struct Inbox {
 impl Inbox {
     pub(super) async fn open(model: &mut Model<'_>) -> anyhow::Result<Self> {
         let mut node = model.host.talk().await?;
-        let version = node.ask::<Version>(&Request::Version).await;
-        let confirms_any = version.is_ok_and(|version| version.api >= API_WITH_SINGLE_CONFIRMATION);
         // A person has to read what this program takes.
         let count_taken = SlowStrangers::new(true).taken(true).only_taken(true);
-        let _earlier_releases_refuse = node.call(count_taken).await;
+        let _a_node_without_ports_refuses = node.call(count_taken).await;
         if node.listen(None, MAX_UNCONFIRMED).await? {
             model.complain(say::OTHER_LISTENER);
         }
         Ok(Self {
             node,
-            confirms_any,
             unconfirmed: VecDeque::new(),
         })
     }
@@ -73,10 +66,9 @@ impl Inbox {
             let must_stay = is_only_in_memory(&key);
             let gives_way = must_stay && may_give_way > 0 && strangers.contains(&key.chat);
             may_give_way -= usize::from(gives_way);
-            let is_oldest = self.unconfirmed.is_empty();
-            if (must_stay && !gives_way) || !(is_oldest || self.confirms_any) {
+            if must_stay && !gives_way {
                 self.unconfirmed.push_back(key);
-            } else if is_oldest {
+            } else if self.unconfirmed.is_empty() {
                 oldest += 1;
             } else {
                 later.push(Request::Taken {

@@ -45,7 +45,7 @@ impl Model<'_> {
         self.is_on_bus = self.status.links.is_empty() && self.has_bus().await?;
         self.peers = self.ask(request::Peers::new()).await?.typed;
         self.people = who::Directory::open(&self.common.dir()?, who::present(&self.peers))?;
-        // A node of an earlier release has none of the following.
+        // A router's node, or one without ports, refuses some of the following.
         self.contacts = BTreeSet::from_iter(self.host.talk().await?.contacts().await?);
         let blocked = self.ask(request::Blocked::new()).await;
         for address in blocked.map(|blocked| blocked.typed).unwrap_or_default() {

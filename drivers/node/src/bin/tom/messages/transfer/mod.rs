@@ -104,8 +104,7 @@ const fn is_under_way(transfer: &Transfer) -> bool {
 }
 
 fn code_of(transfer: &Transfer) -> Code {
-    let released = || Code::of_released(transfer.error.as_deref()?);
-    transfer.code.or_else(released).unwrap_or(Code::Failed)
+    transfer.code.unwrap_or(Code::Failed)
 }
 
 /// Whether the node has room for one more transfer once an earlier one has ended.

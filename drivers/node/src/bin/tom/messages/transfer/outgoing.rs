@@ -13,7 +13,7 @@ use crate::shared::output::say;
 use crate::shared::people::who::Directory;
 
 async fn under_way(node: &mut Connection) -> Vec<Answer<Transfer>> {
-    // A router's node, or one of an early release, has none.
+    // A router's node has none.
     let all = node.call_with_json(request::Transfers::new()).await;
     let mut all = all.map(Answer::into_items).unwrap_or_default();
     all.retain(|transfer| transfer.outgoing && is_under_way(transfer));

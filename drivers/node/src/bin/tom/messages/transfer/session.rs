@@ -55,8 +55,6 @@ impl<'a> Session<'a> {
             match self.ask_patiently(request::TransferStatus::new(id)).await {
                 Ok(transfer) => found.push(transfer),
                 Err(error) if Failure::of(&error).code == Code::NotFound => {}
-                // Releases up to 0.6 do not know that request.
-                Err(error) if tom::local_api::is_input(&error) => return self.transfers().await,
                 Err(error) => return Err(error),
             }
         }

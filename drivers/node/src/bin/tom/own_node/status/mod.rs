@@ -1,6 +1,6 @@
 //! `tom status`: the running node's state in words. A summary for people comes first, and then the lines that scripts read.
 //!
-//! A line is left out if the node has nothing to say in it, as one of an earlier release may not.
+//! A line is left out if the node has nothing to say in it.
 
 mod reachability;
 mod roles;
@@ -115,8 +115,7 @@ fn lines(status: &Status, bus: Option<&Bus>, names: &Directory, is_local: bool) 
             counters.forwarded, counters.acks_passed,
         ),
     ];
-    let release = status.driver.release.as_deref().unwrap_or("0.5 or earlier");
-    lines.push(format!("release    {release}"));
+    lines.push(format!("release    {}", status.driver.release));
     lines.extend(crate::shared::options::tcp::status_line(status));
     for warning in warnings::lines(status) {
         // A warning may end with an address, which gets its name here.
@@ -139,7 +138,7 @@ fn lines(status: &Status, bus: Option<&Bus>, names: &Directory, is_local: bool) 
             network.peers,
             size(network),
         ));
-        lines.extend(ring(network));
+        lines.push(ring(network));
     }
     lines.extend(roles::lines(status));
     for stranger in &status.slowed {
@@ -162,7 +161,7 @@ fn lines(status: &Status, bus: Option<&Bus>, names: &Directory, is_local: bool) 
     }
     if status.driver.proxy.is_none() {
         lines.extend(reachability::lines(
-            status.driver.reachability.as_ref(),
+            &status.driver.reachability,
             &status.links,
         ));
     }
@@ -195,16 +194,16 @@ fn lines(status: &Status, bus: Option<&Bus>, names: &Directory, is_local: bool) 
     lines
 }
 
-/// The node's place in the ring. A node of release 0.1 reports none.
-fn ring(network: &Network) -> Option<String> {
-    let homes = match network.homes? {
+/// The node's place in the ring.
+fn ring(network: &Network) -> String {
+    let homes = match network.homes {
         1 => "1 home".to_owned(),
         count => format!("{count} homes"),
     };
-    Some(match &network.position {
+    match &network.position {
         Some(position) => format!("ring       in it, at position {position}; {homes}"),
         None => format!("ring       not in it; {homes}"),
-    })
+    }
 }
 
 fn link(link: &Link, names: &Directory) -> String {

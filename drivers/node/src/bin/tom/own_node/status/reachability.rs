@@ -6,11 +6,8 @@ use tom::local_api::status::{Link, Mapping, Reachability, Source};
 
 const ONLY_LOCAL: &str = "none that leads to the internet, but it links with nodes in this network";
 
-/// No lines for a node of the first release, or for one that listens on loopback.
-pub(super) fn lines(report: Option<&Reachability>, links: &[Link]) -> Vec<String> {
-    let Some(report) = report else {
-        return Vec::new();
-    };
+/// No lines for a node that listens on loopback.
+pub(super) fn lines(report: &Reachability, links: &[Link]) -> Vec<String> {
     let mut sources = report.ipv4.iter().chain(&report.ipv6);
     if sources.any(|source| source.kind == "loopback") {
         return Vec::new();
@@ -118,15 +115,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_of_the_first_release_gets_no_lines() {
-        assert_eq!(lines(None, &[]), [""; 0]);
-    }
-
-    #[test]
     fn a_link_over_ipv4_does_not_stand_below_a_denial_of_ipv4() {
         let link = crate::shared::control::read(&json!({ "remote": "192.168.1.7:4433" }));
         let report = crate::shared::control::read(&json!({})).unwrap();
-        let lines = lines(Some(&report), &[link.unwrap()]);
+        let lines = lines(&report, &[link.unwrap()]);
         assert!(lines[2].ends_with(ONLY_LOCAL) && lines[3].ends_with("may need a relay"));
     }
 

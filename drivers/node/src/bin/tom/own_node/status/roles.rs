@@ -4,18 +4,15 @@ use tom::Role;
 use tom::api::reply::Score;
 use tom::local_api::status::{Status, VitalSigns};
 
-/// A node of release 0.1 reports none of this.
 pub(super) fn lines(status: &Status) -> Vec<String> {
-    let Some(role) = &status.role else {
-        return Vec::new();
-    };
+    let role = &status.role;
     let mut lines = vec![
         format!("role       {role}: {}", work(role)),
         format!("balance    {}", balance(&status.score)),
         format!("standing   {}", standing(&status.score)),
     ];
     if status.network.neighbours > 0 {
-        lines.extend(health(&status.vital_signs));
+        lines.push(health(&status.vital_signs));
     }
     let count = status.network.subnets;
     if count > 0 {
@@ -66,11 +63,10 @@ fn standing(score: &Score) -> String {
     }
 }
 
-/// A node of release 0.4 or earlier reports no probes.
-fn health(signs: &VitalSigns) -> Option<String> {
-    let probes = signs.probes?;
+fn health(signs: &VitalSigns) -> String {
+    let probes = signs.probes;
     let Some(percent) = signs.delivered_percent else {
-        return Some("health     unknown: relays are probed once the ring has six members".into());
+        return "health     unknown: relays are probed once the ring has six members".into();
     };
     let mut parts = vec![format!("{percent} % of {probes} recent probes delivered")];
     if let Some(ms) = signs.probe_delay_ms {
@@ -83,7 +79,7 @@ fn health(signs: &VitalSigns) -> Option<String> {
     if audits > 0 {
         parts.push(format!("{} of {audits} audits passed", signs.audits_passed));
     }
-    Some(format!("health     {}", parts.join("; ")))
+    format!("health     {}", parts.join("; "))
 }
 
 #[cfg(test)]
@@ -92,11 +88,6 @@ mod tests {
 
     use super::*;
     use crate::shared::control::read;
-
-    #[test]
-    fn a_node_of_the_first_release_has_no_role() {
-        assert_eq!(lines(&read(&json!({ "store": "works" })).unwrap()), [""; 0]);
-    }
 
     #[test]
     fn a_node_that_mostly_takes_is_told_so() {

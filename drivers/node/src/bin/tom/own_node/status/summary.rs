@@ -26,7 +26,7 @@ pub(super) enum Reach {
     OwnMachine,
     /// It has no invite.
     Nowhere,
-    /// A node of an early release does not say.
+    /// The node has given no invite that can be read, and no reason.
     Unknown,
 }
 
@@ -184,10 +184,10 @@ impl Summary {
             ));
         } else if let Some(oldest) = self.outbox.first() {
             let count = counted(self.outbox.len(), "outgoing message");
-            parts.push(match (&*oldest.reason, self.outbox.len()) {
-                ("", _) => count,
-                (why, 1) => format!("{count} ({why})"),
-                (why, _) => format!("{count} (the oldest: {why})"),
+            let why = &oldest.reason;
+            parts.push(match self.outbox.len() {
+                1 => format!("{count} ({why})"),
+                _ => format!("{count} (the oldest: {why})"),
             });
         }
         if parts.is_empty() {

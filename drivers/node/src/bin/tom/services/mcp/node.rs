@@ -6,9 +6,8 @@ use std::time::Duration;
 use clap::FromArgMatches;
 use serde_json::json;
 use tokio::time::{Instant, sleep};
-use tom::local_api::answers::Version;
 
-use crate::shared::control::{Connection, Request};
+use crate::shared::control::Connection;
 use crate::shared::host::{Host, restart, wait_for_node};
 use crate::shared::output::say;
 use crate::shared::{Common, Join, config};
@@ -28,9 +27,7 @@ struct Found {
 
 impl Found {
     async fn ask(mut connection: Connection) -> Option<Self> {
-        connection.put(&Request::Version).await.ok()?;
-        let version = connection.answer_or_error().await.ok()??;
-        let version: Version = crate::shared::control::read(&version).ok()?;
+        let version = connection.version().await.ok()?;
         Some(Self {
             connection,
             is_embedded: version.embedded,

@@ -43,12 +43,6 @@ pub(crate) fn lines(status: &Status, names: &Directory) -> Vec<String> {
             lines.extend(stats.advice.iter().map(|why| format!("  no link: {why}")));
         }
     }
-    // A node of release 0.6 has no figures.
-    let states = status.driver.carriers.iter();
-    for state in states.filter(|state| state.id.is_none() && state.error.is_none()) {
-        let name = say::printable(&state.name);
-        lines.push(format!("carrier    {name} is open{aside}"));
-    }
     lines.extend(status.gateway.iter().map(|it| gateway(it, names)));
     lines
 }
@@ -108,7 +102,7 @@ pub(crate) fn bus_lines(bus: &Bus, names: &Directory) -> Vec<String> {
 }
 
 pub(crate) fn carries(link: &Link) -> bool {
-    link.transport.as_deref() == Some("carrier")
+    link.transport == "carrier"
 }
 
 /// Whether the running node has a link with this peer, and only over carriers. Its silence then means little.

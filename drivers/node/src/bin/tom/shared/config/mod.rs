@@ -274,7 +274,7 @@ fn save_flags(
     Ok(())
 }
 
-/// `None` if it has not recorded its options, as one of an earlier release has not.
+/// `None` if it has not recorded its options.
 fn of_last_node(dir: &Path) -> Option<Vec<Setting>> {
     let text = tom::folder::read(&dir.join(RUNNING)).ok()?;
     serde_json::from_slice(&text).ok()

@@ -2,7 +2,7 @@
 //! are in the folder `api`.
 //!
 //! JSON becomes types here, so that the rest of the command names no key of an answer. The running node may be of
-//! another release than the command, so unknown fields and events are ignored, and missing fields read as empty.
+//! a later release than the command, so unknown fields and events are ignored. One that is too old is refused.
 //!
 //! | file | subject |
 //! |---|---|
@@ -27,7 +27,7 @@ use tokio::net::TcpStream;
 use tom::api::from_json::FromJson;
 use tom::api::{self, Code, Event, TypedRequest, request};
 use tom::flavour::ROUTER;
-use tom::local_api::answers::{Admitted, Listening, Message};
+use tom::local_api::answers::{Admitted, Listening, Message, Version};
 use tom::local_api::lines::{self, Lines, ToLine};
 use tom::local_api::status::Status;
 use tom::local_api::{Failure, Stream, Token};
@@ -37,6 +37,10 @@ pub(crate) use answer::{Answer, read};
 pub(crate) use tom::local_api::json::add_fields;
 pub(crate) use tom::local_api::{Access, Request, loopback};
 
+/// The version of the local API in release 0.7.
+const LEAST_API: u32 = 6;
+const TOO_OLD: &str =
+    "the running node is older than release 0.7; end it with `tom stop`, and start it again";
 /// The time to connect over TCP and authenticate.
 const ADMITTED: Duration = Duration::from_secs(60);
 /// The time for confirmations to become durable, unless the disk is failing.
@@ -51,8 +55,8 @@ impl<R: TypedRequest<Reply: FromJson>> Call for R {}
 #[derive(Debug)]
 pub(crate) struct Connection {
     lines: Lines,
-    /// Messages have to be confirmed: a node of an earlier release does not wait for that.
-    confirms: bool,
+    /// The version is checked with the first request, so that connecting never waits for a node that hangs.
+    must_check_version: bool,
     /// The port to listen on.
     pub(crate) port: Option<String>,
     /// The options by which it was found.
@@ -63,7 +67,7 @@ impl Connection {
     fn new(stream: Stream) -> Self {
         Self {
             lines: Lines::new(stream),
-            confirms: false,
+            must_check_version: true,
             port: None,
             origin: None,
         }
@@ -100,7 +104,7 @@ impl Connection {
         let auth = Request::Auth {
             token: access.token,
         };
-        let admitted: Answer<Admitted> = node.ask(&auth).await?;
+        let admitted: Admitted = read(&checked(node.ask_unchecked(&auth).await?)?)?;
         let token = Token::deserialize(&admitted.node_token).ok();
         ensure!(
             token == Some(access.node_token),
@@ -143,7 +147,33 @@ impl Connection {
         })
     }
 
-    /// Lets many requests share the connection. A node of a release without `multiplex` refuses.
+    /// The versions of any node, however old. An error for an answer reads as version 0.
+    pub(crate) async fn version(&mut self) -> anyhow::Result<Version> {
+        read(&self.ask_unchecked(&Request::Version).await?)
+    }
+
+    /// Lets requests through to a node that is too old, so that it can be stopped.
+    pub(crate) const fn allow_any_version(&mut self) {
+        self.must_check_version = false;
+    }
+
+    /// A node ignores the fields that it does not know, such as `require_hybrid`. So one that is too old gets no request.
+    async fn check_version(&mut self) -> anyhow::Result<()> {
+        if self.must_check_version {
+            let api = self.version().await?.api;
+            ensure!(api >= LEAST_API, Failure::new(Code::Unsupported, TOO_OLD));
+            self.must_check_version = false;
+        }
+        Ok(())
+    }
+
+    /// Asks without a check of the version, and returns the answer even if it reports an error.
+    async fn ask_unchecked(&mut self, request: &Request) -> anyhow::Result<Value> {
+        self.write(std::slice::from_ref(request)).await?;
+        self.answer_or_error().await?.with_context(no_answer)
+    }
+
+    /// Lets many requests share the connection.
     #[cfg(feature = "cli")]
     pub(crate) async fn share(mut self) -> anyhow::Result<lines::SharedLines> {
         self.tell(&Request::Multiplex).await?;
@@ -162,6 +192,11 @@ impl Connection {
 
     /// Sends requests in one write.
     pub(crate) async fn put_all(&mut self, requests: &[impl ToLine]) -> anyhow::Result<()> {
+        self.check_version().await?;
+        self.write(requests).await
+    }
+
+    async fn write(&mut self, requests: &[impl ToLine]) -> anyhow::Result<()> {
         let mut lines = Vec::new();
         for request in requests {
             request
@@ -195,10 +230,7 @@ impl Connection {
     }
 
     async fn expect_json(&mut self) -> anyhow::Result<Value> {
-        let json = self.next_json().await?;
-        json.with_context(|| {
-            stopped("the running node hung up without an answer, and may have stopped")
-        })
+        self.next_json().await?.with_context(no_answer)
     }
 
     /// Makes a request that only the local API has, and returns its first answer.
@@ -270,7 +302,6 @@ impl Connection {
             window: Some(window),
         };
         let listening: Answer<Listening> = self.ask(&listen).await?;
-        self.confirms = listening.confirm;
         Ok(listening.others > 0)
     }
 
@@ -282,8 +313,7 @@ impl Connection {
             let message = answer.get_mut("message").map(Value::take);
             messages.push(Answer::read(message.unwrap_or(answer))?);
             // Only whole lines in the buffer are taken, since a wait here could be cancelled and lose the messages.
-            let has_more = self.lines.has_line();
-            if !self.confirms || !has_more {
+            if !self.lines.has_line() {
                 break;
             }
         }
@@ -292,19 +322,16 @@ impl Connection {
 
     /// Confirms the oldest messages, so that the node sends more.
     pub(crate) async fn confirm(&mut self, count: usize) -> anyhow::Result<()> {
-        if self.confirms {
-            let taken = Request::Taken {
-                count: Some(count),
-                from: None,
-                id: None,
-                handled: false,
-            };
-            self.put(&taken).await?;
-        }
-        Ok(())
+        let taken = Request::Taken {
+            count: Some(count),
+            from: None,
+            id: None,
+            handled: false,
+        };
+        self.put(&taken).await
     }
 
-    /// The addresses of the node's contacts. A node of an earlier release lists none.
+    /// The addresses of the node's contacts. A router's node lists none.
     #[cfg(feature = "cli")]
     pub(crate) async fn contacts(&mut self) -> anyhow::Result<Vec<String>> {
         let Ok(json) = self.call_for_json(request::Contacts::new().into()).await else {
@@ -319,9 +346,6 @@ impl Connection {
 
     /// Stops listening. On return all confirmations are durable, unless the disk is failing.
     pub(crate) async fn finish(mut self) {
-        if !self.confirms {
-            return;
-        }
         let finish = async {
             self.put(&Request::Stop).await?;
             // A message that was on its way stays with the node.
@@ -340,6 +364,10 @@ pub(crate) fn checked(answer: Value) -> anyhow::Result<Value> {
         None => Ok(answer),
         Some(failure) => Err(failure.into()),
     }
+}
+
+fn no_answer() -> Failure {
+    stopped("the running node hung up without an answer, and may have stopped")
 }
 
 fn stopped(text: impl Into<String>) -> Failure {

@@ -1,6 +1,5 @@
 use serde_json::json;
-use tom::api::reply::{KnownPeer, Path, Unsettled};
-use tom::local_api::answers::{Contact, Delivery, Version};
+use tom::local_api::answers::{Contact, Delivery};
 use tom::local_api::status::{
     Bus, BusStatus, DriverStatus, DropCount, Link, Mapping, Nat, Network, Radio, Reachability,
     Source,
@@ -50,25 +49,6 @@ fn every_key_that_the_command_reads_is_in_the_schema() {
         assert!(has_object_with(&schema, keys), "{keys:?}");
     }
     assert!(!has_object_with(&schema, &["delivered", "holder"]));
-}
-
-/// The first answer of a node of release 0.1 that contains this text.
-fn of_first_release<T: FromJson>(text: &str) -> T {
-    let answers = include_str!("../../../../../tests/local_api/release-0.1.jsonl");
-    let line = answers.lines().find(|line| line.contains(text)).unwrap();
-    read(&serde_json::from_str(line).unwrap()).unwrap()
-}
-
-#[test]
-fn the_answers_of_the_first_release_are_read() {
-    let status: Status = of_first_release("uptime_s");
-    assert_eq!(status.counters.bytes_in, 624);
-    assert_eq!(status.links[0].rtt_us, 16_769);
-    assert!(status.role.is_none() && status.network.homes.is_none());
-    assert_eq!(of_first_release::<Vec<KnownPeer>>("near")[0].name, "home");
-    assert_eq!(of_first_release::<Vec<Unsettled>>("left_s")[0].carriers, 0);
-    assert!(of_first_release::<Path>("attempts").declared.is_empty());
-    assert!(of_first_release::<Delivery>("holders").delivered);
 }
 
 #[test]

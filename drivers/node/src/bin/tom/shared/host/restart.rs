@@ -2,24 +2,20 @@
 
 use super::wait_for_node;
 use crate::shared::Common;
-use crate::shared::control::{Call, Connection, Request};
+use crate::shared::control::{Call, Connection};
 use crate::shared::output::say;
-
-async fn answers(node: &mut Connection) -> bool {
-    node.put(&Request::Version).await.is_ok() && matches!(node.answer_or_error().await, Ok(Some(_)))
-}
 
 /// A node that is being killed may still take a connection, so it has to answer too.
 pub(crate) async fn is_running(common: &Common) -> bool {
     match Connection::find(common).await {
-        Ok(Some(mut node)) => answers(&mut node).await,
+        Ok(Some(mut node)) => node.version().await.is_ok(),
         Ok(None) | Err(_) => false,
     }
 }
 
 /// Whether the node behind this connection has stopped, even if another has started since.
 pub(crate) async fn has_stopped(common: &Common, node: &mut Connection) -> bool {
-    !answers(node).await || !is_running(common).await
+    node.version().await.is_err() || !is_running(common).await
 }
 
 /// Names the cause if that is the node's end, which otherwise looks like a fault of the other side.

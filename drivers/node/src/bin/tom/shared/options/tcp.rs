@@ -56,7 +56,7 @@ pub(crate) fn status_line(status: &Status) -> Option<String> {
     ))
 }
 
-/// A link's other end and its transport. An older node names no transport.
+/// A link's other end and its transport.
 pub(crate) fn place(link: &Link) -> String {
     if crate::shared::carrier::carries(link) {
         return "the end of a carrier".into();
@@ -65,6 +65,5 @@ pub(crate) fn place(link: &Link) -> String {
         NO_ADDRESS => "its host name",
         addr => addr,
     };
-    let transport = link.transport.as_deref().unwrap_or("udp");
-    format!("{at} ({transport})")
+    format!("{at} ({})", link.transport)
 }

@@ -11,7 +11,7 @@ use crate::shared::control::Connection;
 /// A queue that is this full gets a warning, while there is still time to act.
 const NEARLY_FULL_PERCENT: u32 = 75;
 
-/// Takes the reply to `deposit`, which a node of an earlier release does not give.
+/// Takes the reply to `deposit`, if there was one.
 pub(crate) fn warn_of_unkept(deposit: Option<reply::Done>) {
     if deposit.is_some_and(|done| !done.ok) {
         let text = "no other node holds some of your messages, so they cannot arrive while this one is off";
@@ -47,8 +47,7 @@ pub(crate) fn obstacle(message: &reply::Unsettled) -> Option<String> {
         return Some(format!("{why}; if you know why, `tom unpin` lets it go"));
     }
     let is_plain = matches!(message.code, Code::AwaitsPeer | Code::NodeStopped);
-    // A node of release 0.4 or earlier gives no reason.
-    (!is_plain && !why.is_empty()).then(|| why.clone())
+    (!is_plain).then(|| why.clone())
 }
 
 /// Problems that the user has to fix.
@@ -143,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_of_the_first_release_has_no_twin() {
+    fn only_a_node_with_a_twin_is_warned_of_one() {
         let warnings = |json| lines(&crate::shared::control::read(&json).unwrap());
         assert_eq!(warnings(json!({ "store": "works" })), [""; 0]);
         assert_eq!(warnings(json!({ "twin": "tom1" })).len(), 1);

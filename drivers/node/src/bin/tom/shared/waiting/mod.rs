@@ -31,7 +31,7 @@ pub(crate) async fn news(
     node: &mut Connection,
     announcer: &mut Announcer,
 ) -> anyhow::Result<Vec<String>> {
-    // A node of an earlier release has neither.
+    // A router's node has neither.
     let transfers = node.call(request::Transfers::new()).await;
     let groups = node.call(request::Groups::new()).await;
     let items = Item::all(&transfers.unwrap_or_default(), &groups.unwrap_or_default());

@@ -46,8 +46,8 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     must(balance > balance_before, || {
         "the relay has earned nothing".into()
     })?;
-    let role = relay.role.unwrap_or_default();
-    let flooders_role = flooder.role.unwrap_or_default();
+    let role = relay.role;
+    let flooders_role = flooder.role;
     must(role != "client", || "the relay was given no role".into())?;
     Ok(shown(took, vec![greeting.id])
         .line(format!(
