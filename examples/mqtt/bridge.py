@@ -24,8 +24,8 @@ from notices import complain, forget_complaints, log
 from readings import Readings
 from sensors import Sensors, read_sensors
 
-# Earlier nodes cannot confirm single messages.
-OLDEST_API = 3
+# The version of the local API in release 0.7.
+OLDEST_API = 6
 FIRST_RETRY_S = 1
 RETRY_S = 10
 
@@ -43,7 +43,7 @@ class Bridge:
         # Without the node, the will is due, and commands are safer with the broker.
         stack.callback(self.broker.disconnect)
         if self.requests.ask(do="version")["api"] < OLDEST_API:
-            sys.exit("error: the bridge needs a node of release 0.4 or later")
+            sys.exit("error: the bridge needs a node of release 0.7 or later; upgrade it, and restart it")
         self.address: str = self.requests.ask(do="status")["address"]
         self.announcer = Announcer(self.broker, sensors, self.address)
         self.broker.on_other = self.announcer.on_message

@@ -65,7 +65,7 @@ class Readings:
             return
         payload = bytes.fromhex(message["hex"])
         sensor = self.sensors[address]
-        reading = Reading(sensor, message["id"], payload, message.get("time"))
+        reading = Reading(sensor, message["id"], payload, message["time"])
         self.kept.setdefault(address, []).append(reading)
         self.publish_kept(address)
 

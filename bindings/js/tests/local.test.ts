@@ -136,6 +136,16 @@ test("a node that stops while a program attaches is reported once, by the error"
   assert.equal(onStop.mock.callCount(), 0);
 });
 
+test("a node that is too old is refused, with the remedy", async (t) => {
+  for (const version of [{ api: 5 }, { error: "not a request", input: true }]) {
+    const data = folder();
+    const old = createServer((socket) => socket.once("data", () => socket.end(`${JSON.stringify(version)}\n`)));
+    await new Promise<void>((resolve) => old.listen(join(data, "control"), resolve));
+    t.after(() => old.close());
+    await assert.rejects(attach(data), { code: "unsupported", message: /older than release 0\.7.*tom stop/ });
+  }
+});
+
 test("a running node is reached over TCP, if it shows its token", async (t) => {
   const { data } = await running(t, "--api", "127.0.0.1:0");
   const [file, wrong] = [join(data, "api.json"), join(folder(), "api.json")];

@@ -92,6 +92,21 @@ test("a tab's sends and loops outlast the tab that has run the node", async (t) 
   await until(() => later.heard().length === sends);
 });
 
+test("a tab that runs a node that is too old is refused, with the remedy", async (t) => {
+  const page = await (await (await launch(t)).newContext()).newPage();
+  await page.goto(await serve(t, TEST_PAGE));
+  const refusal = await page.evaluate(async () => {
+    const old = new BroadcastChannel("tom node tom");
+    old.onmessage = ({ data }) => {
+      if (data.hello) old.postMessage({ leader: "old", address: "", secret: new Uint8Array(32), unconfirmed: [] });
+      if (data.request) old.postMessage({ to: data.tab, number: data.number, answer: { links: [] } });
+    };
+    await new Promise((held) => navigator.locks.request(old.name, () => new Promise(() => held(undefined))));
+    return connect().catch((error) => `${error.code}: ${error.message}`);
+  });
+  assert.match(String(refusal), /^unsupported: .*close that tab$/);
+});
+
 test("a request that a tab repeats is carried out only if it was lost", () => {
   const arrivals = new Arrivals();
   const verdicts = [1, 3, 1, 2, 3, 2].map((number) => arrivals.add(number));

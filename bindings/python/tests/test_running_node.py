@@ -210,6 +210,21 @@ class Connecting(RunningNodes):
             del client
             await eventually(is_tidy)
 
+    async def test_a_node_that_is_too_old_is_refused_with_the_remedy(self) -> None:
+        versions = [{"api": 5}, {"error": "not a request", "input": True}]
+
+        async def answer(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+            await reader.readline()
+            writer.write(json.dumps(versions.pop()).encode() + b"\n")
+            writer.close()
+
+        self.data.mkdir(exist_ok=True)
+        async with await asyncio.start_unix_server(answer, self.data / "control"):
+            while versions:
+                with self.assertRaisesRegex(ClosedError, "older than release 0.7.*tom stop") as raised:
+                    await attach(self.data)
+                self.assertEqual(raised.exception.code, "unsupported")
+
     async def test_close_does_not_wait_for_a_node_that_hangs(self) -> None:
         node = await self.tom_node()
         client = await self.attached(node)

@@ -16,14 +16,9 @@ export class AddressBook {
 
   /** Reads the book, and the marks of these addresses. */
   async load(also: string[]): Promise<void> {
-    try {
-      if (!this.#hasMigrated) await this.#migrate();
-      const people = await this.tom.request({ do: "people", also });
-      this.people = new Map(people.map((person) => [person.address, person]));
-    } catch (error) {
-      // The node may run in a tab of an earlier release.
-      if (!(error instanceof CodedError) || error.code !== "unreadable") throw error;
-    }
+    if (!this.#hasMigrated) await this.#migrate();
+    const people = await this.tom.request({ do: "people", also });
+    this.people = new Map(people.map((person) => [person.address, person]));
   }
 
   petnameOf(id: string): string {

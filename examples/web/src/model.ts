@@ -172,9 +172,8 @@ export class Model {
   }
 
   async #refreshRetired(): Promise<void> {
-    // The node may run in a tab of an earlier release.
-    const all = await this.tom.request({ do: "retirements" }).catch(() => undefined);
-    if (all) this.retired = all.map(({ address }) => address);
+    const all = await this.tom.request({ do: "retirements" });
+    this.retired = all.map(({ address }) => address);
   }
 
   async #refreshPin(): Promise<void> {

@@ -33,7 +33,6 @@ export function readOptions<T extends object>(options: T, ...known: (keyof T & s
     if (name && /^on[A-Z]/.test(name) && value) expectFunction(name, value);
     if (name || warned.has(given)) continue;
     warned.add(given);
-    // Earlier releases take an unknown option, so it cannot be an error.
     console.warn(`the option \`${given}\` is unknown; there are: ${known.join(", ")}`);
   }
   return read as T;

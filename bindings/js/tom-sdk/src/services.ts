@@ -1,7 +1,6 @@
 import { type api, type Bytes, ClosedError, CodedError, fromHex, RequestError, toBytes, toHex } from "tom-protocol";
 import { readOptions, timeLimit } from "./arguments.js";
 import { afterRestart, type Link, unlessEnded, untilRestart } from "./link.js";
-import { codeOfReleased } from "./tabs/released.js";
 
 /** The most bytes of one request to the node. */
 const MAX_CHUNK = 120_000;
@@ -171,7 +170,7 @@ export async function call(
   const { signal, ...fields } = fieldsOf(options);
   const called = await link.request({ ...fields, do: "call", service, hex: toHex(data) }, signal);
   const { outcome, hex, reason } = called;
-  const code = called.code ?? codeOfReleased(reason ?? "");
+  const code = called.code ?? undefined;
   if (outcome === "refused") throw new RefusedError(`the call has not run: ${reason}`, { code });
   if (code === "aborted")
     throw new ServiceError(`the service ${service} has failed; the call may have run in part`, { code });

@@ -10,8 +10,8 @@ export interface Publication {
   publisher: string;
   data: Bytes;
   text: string;
-  /** How long ago it was published, to about a second. Null if the node is of release 0.6 or earlier. */
-  age_ms: number | null;
+  /** How long ago it was published, to about a second. */
+  age_ms: number;
   /** Whether a later one of its publisher has come before it, or may have before the node's restart. */
   late: boolean;
   /** How many publications are known to be lost just before it: on their way, or because this loop was too slow. */
@@ -56,18 +56,15 @@ interface Progress {
 
 /** Moves a loop over a publication of its page. */
 function read(progress: Progress, it: api.Publication): Publication {
-  // A node of release 0.6 has none of these, but numbers its places without gaps.
-  const skipped = progress.place > 0 ? it.place - progress.place - 1 : 0;
-  const { age_ms, late = false, missed = skipped }: Partial<api.Publication> = it;
   progress.place = it.place;
   const data = fromHex(it.hex);
   return {
     publisher: it.publisher,
     data,
     text: new TextDecoder().decode(data),
-    age_ms: age_ms === undefined ? null : age_ms + Math.max(Date.now() - progress.fetchedAt, 0),
-    late,
-    missed,
+    age_ms: it.age_ms + Math.max(Date.now() - progress.fetchedAt, 0),
+    late: it.late,
+    missed: it.missed,
   };
 }
 

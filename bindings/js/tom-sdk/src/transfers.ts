@@ -1,7 +1,7 @@
 /** How a program learns of a transfer's end and of offers: from requests that wait in the node. */
 
 import { type Answer, type api, ClosedError, RequestError } from "tom-protocol";
-import { type Link, patiently, pause, pauseUntil, unlessAborted } from "./link.js";
+import { type Link, patiently, pauseUntil, unlessAborted } from "./link.js";
 
 /** Progress has no event. */
 const LOOK_EVERY_MS = 200;
@@ -10,8 +10,6 @@ const LOOK_AT_OFFER_EVERY_MS = 30_000;
 
 const hasEnded = ({ state }: api.Transfer) => state === "done" || state === "failed" || state === "cancelled";
 const isForgotten = (error: unknown) => error instanceof RequestError && error.code === "not_found";
-/** That is how a node of release 0.6 or earlier refuses `transfer_status` and `offers`. */
-const isUnknownRequest = (error: unknown) => error instanceof RequestError && error.input && !isForgotten(error);
 
 /** Repeats a waiting request after each restart of the node. */
 async function acrossRestarts<R extends api.Request>(link: Link, request: R, signal?: AbortSignal): Promise<Answer<R>> {
@@ -58,16 +56,11 @@ class Watch {
 
   async end(onProgress?: (transfer: api.Transfer) => void, signal?: AbortSignal): Promise<api.Transfer> {
     signal?.throwIfAborted();
-    try {
-      const end = this.ask();
-      if (onProgress) await this.#showProgress(end, onProgress, signal);
-      const transfer = await unlessAborted(end, signal);
-      onProgress?.(transfer);
-      return transfer;
-    } catch (error) {
-      if (!isUnknownRequest(error)) throw error;
-      return this.#pollList(onProgress, signal);
-    }
+    const end = this.ask();
+    if (onProgress) await this.#showProgress(end, onProgress, signal);
+    const transfer = await unlessAborted(end, signal);
+    onProgress?.(transfer);
+    return transfer;
   }
 
   async #showProgress(end: Promise<unknown>, show: (transfer: api.Transfer) => void, signal?: AbortSignal) {
@@ -97,15 +90,6 @@ class Watch {
       }
     } finally {
       this.wakers.delete(onNews);
-    }
-  }
-
-  async #pollList(onProgress?: (transfer: api.Transfer) => void, signal?: AbortSignal): Promise<api.Transfer> {
-    for (; ; await pause(LOOK_EVERY_MS)) {
-      const transfer = (await patiently(this.link, { do: "transfers" }, signal)).find((it) => it.id === this.id);
-      if (!transfer) throw new RequestError("that transfer is not known here any more", true, "not_found");
-      onProgress?.(transfer);
-      if (hasEnded(transfer)) return transfer;
     }
   }
 }
@@ -144,26 +128,14 @@ export class Watches {
   }
 }
 
-/** Waits for news if the offers are those that are `known`. */
-async function unansweredOffers(link: Link, known: string[], signal: AbortSignal) {
-  try {
-    return await acrossRestarts(link, { do: "offers", known, wait: true }, signal);
-  } catch (error) {
-    if (!isUnknownRequest(error)) throw error;
-    const all = await patiently(link, { do: "transfers" }, signal);
-    const present = all.filter(({ state, outgoing }) => state === "offered" && !outgoing);
-    if (present.every(({ id }) => known.includes(id))) await pause(LOOK_EVERY_MS);
-    return present;
-  }
-}
-
 /** Yields each unanswered offer once. It asks before each, since an offer may be withdrawn while the program is busy. */
 export async function* offers(link: Link, signal = link.closed): AsyncGenerator<api.Transfer, void> {
   let seen: string[] = [];
   while (!signal.aborted && !link.closed.aborted) {
     let present: api.Transfer[];
     try {
-      present = await unansweredOffers(link, seen, signal);
+      // It waits for news if the offers are those that are known.
+      present = await acrossRestarts(link, { do: "offers", known: seen, wait: true }, signal);
     } catch (error) {
       if (signal.aborted || link.closed.aborted) return;
       throw error;

@@ -12,15 +12,13 @@ from typing import TYPE_CHECKING
 from . import api
 from ._bridge import as_millis, deadline_after
 from ._errors import InvalidError, RefusedError, UnprovenError
-from ._watches import has_ended, is_unknown_request
+from ._watches import has_ended
 
 if TYPE_CHECKING:
     from ._client import Client
 
 # The most that a node can be asked to wait: seven weeks.
 _LONGEST_WAIT_MS = 2**32 - 1
-# A node of release 0.6 or earlier cannot wait for a transfer.
-_LOOK_EVERY_S = 0.2
 # A wait whose time is up asks once more, but an attached node may be away.
 _LAST_LOOK_S = 2
 
@@ -132,21 +130,10 @@ class Transfer(TransferView):
         if self.state == "done":
             return
         try:
-            self._update(await self._ask())
+            self._update(await self._node.call({"do": "transfer_status", "transfer": self._last["id"]}))
         except InvalidError as error:
             if error.code != "not_found" or not has_ended(self._view()):
                 raise
-
-    async def _ask(self) -> api.Transfer:
-        try:
-            return await self._node.call({"do": "transfer_status", "transfer": self._last["id"]})
-        except InvalidError as error:
-            if not is_unknown_request(error):
-                raise
-        for transfer in await self._node.call({"do": "transfers"}):
-            if transfer["id"] == self._last["id"]:
-                return transfer
-        raise InvalidError("that transfer is not known here any more", "not_found")
 
     async def wait_delivered(self, *, timeout: float | None = None) -> Path:
         """Waits until the recipient has all of it, verified and on disk. Returns its path on this machine.
@@ -174,12 +161,9 @@ class Transfer(TransferView):
             return
         try:
             end.result()
-        except InvalidError as error:
+        except InvalidError:
             # This raises if the node has forgotten a transfer whose end is not known here.
             await self.refresh()
-            while is_unknown_request(error) and not has_ended(self._view()) and (deadline is None or now() < deadline):
-                await asyncio.sleep(_LOOK_EVERY_S)
-                await self.refresh()
 
 
 class Offers:
@@ -191,26 +175,14 @@ class Offers:
 
     async def next(self) -> Transfer:
         while True:
-            present, can_wait = await self._look()
+            present = await self._node.call({"do": "offers"})
             self._seen.intersection_update(offer["id"] for offer in present)
             for offer in present:
                 if offer["id"] not in self._seen:
                     self._seen.add(offer["id"])
                     return Transfer(self._node, offer)
-            if can_wait:
-                news = self._node._watches.news_of_offers(self._node, list(self._seen))
-                # Others share it, so it outlives a cancellation.
-                await asyncio.wait([news])
-                if not news.cancelled():
-                    news.result()
-            else:
-                await asyncio.sleep(_LOOK_EVERY_S)
-
-    async def _look(self) -> tuple[list[api.Transfer], bool]:
-        try:
-            return await self._node.call({"do": "offers"}), True
-        except InvalidError as error:
-            if not is_unknown_request(error):
-                raise
-        listed = await self._node.call({"do": "transfers"})
-        return [it for it in listed if it["state"] == "offered" and not it["outgoing"]], False
+            news = self._node._watches.news_of_offers(self._node, list(self._seen))
+            # Others share it, so it outlives a cancellation.
+            await asyncio.wait([news])
+            if not news.cancelled():
+                news.result()

@@ -29,7 +29,7 @@ class Heard:
     place: int
     publisher: str
     data: bytes
-    published: float | None
+    published: float
     """On the monotonic clock."""
     late: bool
     missed: int
@@ -125,16 +125,14 @@ async def _fetch(backend: Backend, topic: str, after: Position, wait: bool) -> P
     )
     now, page = time.monotonic(), []
     for entry in entries:
-        # A running node of release 0.6 or earlier knows neither the age nor the order.
-        age_ms = entry.get("age_ms")
         heard = Heard(
             place=entry["place"],
             publisher=entry["publisher"],
             data=bytes.fromhex(entry["hex"]),
-            published=None if age_ms is None else now - age_ms / 1000,
-            late=entry.get("late", False),
-            missed=entry.get("missed", 0),
-            is_repeat=entry.get("repeat", False),
+            published=now - entry["age_ms"] / 1000,
+            late=entry["late"],
+            missed=entry["missed"],
+            is_repeat=entry["repeat"],
         )
         page.append((Position(heard.place, entry.get("cursor")), heard))
     return page

@@ -30,7 +30,7 @@ class Publication:
     data: bytes = field(repr=False)
     age: float | None = field(default=None, compare=False)
     """The seconds from its publishing until this reader got it. Its time on the way is by its publisher's clock, in
-    whole seconds. `None` from a running node of release 0.6 or earlier."""
+    whole seconds. `None` only in one that a program has made itself."""
     late: bool = field(default=False, compare=False)
     """Whether a later publication of its publisher has come before it, or may have before the node's restart."""
     missed: int = field(default=0, compare=False)
@@ -85,7 +85,7 @@ class Topic(AsyncIterator[Publication]):
         is_first, self._has_read = not self._has_read, True
         if is_first and start is not None and _is_same_run(start, heard.place):
             missed = heard.place - start - 1
-        age = None if heard.published is None else time.monotonic() - heard.published
+        age = time.monotonic() - heard.published
         return Publication(publisher=heard.publisher, data=heard.data, age=age, late=heard.late, missed=missed)
 
     async def peers(self) -> int:

@@ -6,7 +6,6 @@ import asyncio
 from typing import TYPE_CHECKING
 
 from . import api
-from ._errors import InvalidError
 from ._streams import spawn
 
 if TYPE_CHECKING:
@@ -15,11 +14,6 @@ if TYPE_CHECKING:
 
 def has_ended(transfer: api.Transfer) -> bool:
     return transfer["state"] in ("done", "failed", "cancelled")
-
-
-def is_unknown_request(error: InvalidError) -> bool:
-    """That is how a node of release 0.6 or earlier refuses `transfer_status` and `offers`."""
-    return error.code == "unreadable"
 
 
 class Watches:

@@ -59,8 +59,7 @@ export function drawNotices(model: Model): void {
     const unpin = () => model.tom.request({ do: "unpin", address: model.open }).then(model.refresh);
     notices.push(notice("pin", LOST_ENCRYPTION, "warning", button("Send without it", unpin)));
   }
-  // The node may run in a tab of an earlier release.
-  const { slowed = [], slowed_by = [] } = model.status;
+  const { slowed, slowed_by } = model.status;
   if (slowed.some(({ address }) => address === model.open)) notices.push(notice("slowed", SLOWED, ""));
   if (slowed_by.includes(model.open)) notices.push(notice("slowed-by", SLOWED_BY, ""));
   if (model.isOffline) {

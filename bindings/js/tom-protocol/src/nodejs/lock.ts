@@ -18,7 +18,7 @@ import { codeOf } from "./disk.js";
 /** Node.js cuts a longer path of a socket short, without an error. */
 const MAX_SOCKET_PATH = 100;
 const IS_ENTRY = /^lock-[0-9a-f]{16}$/;
-/** Releases up to 0.5 name an empty folder after their process and thread. */
+/** A node that still runs from before an upgrade may have named an empty folder after its process and thread. */
 const IS_EARLIER_ENTRY = /^\d+(\.\d+)?$/;
 
 const newName = () => `lock-${randomBytes(8).toString("hex")}`;

@@ -198,7 +198,7 @@ class LocalNode implements Backend {
     this.#hangUp();
   }
 
-  /** Programs for release 0.6 attach again after a failed request, and need not close the earlier attachment. */
+  /** A program may attach again after a failed request, and need not close the earlier attachment. */
   async #replaceWhoServes(service: string): Promise<void> {
     for (const other of this.#forerunners) {
       if (!survivors.has(other)) this.#forerunners.delete(other);

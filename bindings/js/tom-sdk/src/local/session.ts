@@ -6,19 +6,27 @@ import { unlessAborted } from "../link.js";
 import { type Access, Connection, failureIn, findNode } from "./connection.js";
 import { TaggedSends } from "./tagged-sends.js";
 
-/** The first version whose errors have codes. */
-const LEAST_API = 4;
+/** That of release 0.7. */
+const LEAST_API = 6;
+const TOO_OLD = "the node is older than release 0.7; end it with `tom stop`, and start a newer one";
 const MAX_IDLE = 8;
 
 /** One connection carries any number of these at a time. */
-const IS_MULTIPLEXED = /^(accept|call|connect|reply|stream_.*)$/;
-/** So it does of these, from {@link API_OF_WAITING_FILES} on. */
-const IS_OF_FILES = /^(get_file|offers|send_file|transfer_status)$/;
-const API_OF_WAITING_FILES = 6;
+const IS_MULTIPLEXED = /^(accept|call|connect|get_file|offers|reply|send_file|stream_.*|transfer_status)$/;
 /** These wait for other nodes or for a whole file, and would hold up the requests behind them. */
 const IS_SLOW = /^(anchor|deposit|dial|fetch_file|find|post_file|set_anchor)$/;
 /** These have no answer or many, which would be taken for those of other requests. */
 const IS_OF_THE_CONNECTION = /^(auth|broadcasts|events|follow|listen|multiplex|send|stop|taken)$/;
+
+async function apiVersion(connection: Connection): Promise<number> {
+  try {
+    return (await connection.ask<{ api: number }>({ do: "version" })).api;
+  } catch (error) {
+    // It does not know the request.
+    if (error instanceof RequestError) return 0;
+    throw error;
+  }
+}
 
 export class Session {
   address = "";
@@ -32,7 +40,6 @@ export class Session {
   #main!: Connection;
   #multiplexed!: Connection;
   #sends!: TaggedSends;
-  #api = 0;
   #tags = 0;
   #ended: ClosedError | undefined;
 
@@ -42,12 +49,10 @@ export class Session {
       throw new ClosedError(`no node is found at ${path}: ${cause.message}`, { cause });
     });
     this.#main = await this.openLasting();
-    const version = await this.#main.ask<{ api: number }>({ do: "version" });
-    if (version.api < LEAST_API) throw new CodedError("the node is older than release 0.5", { code: "unsupported" });
-    this.#api = version.api;
+    if ((await apiVersion(this.#main)) < LEAST_API) throw new CodedError(TOO_OLD, { code: "unsupported" });
     const status = await this.#main.ask<api.Status & { store: string }>({ do: "status" });
     this.address = status.address;
-    this.#sends = new TaggedSends(await this.openLasting(), version.api, status.store);
+    this.#sends = new TaggedSends(await this.openLasting(), status.store);
     this.#multiplexed = await this.#follow("multiplex", (line: { tag: number; reply: never }) => {
       const [caller, failure] = [this.#callers.get(line.tag), failureIn(line)];
       this.#callers.delete(line.tag);
@@ -64,8 +69,7 @@ export class Session {
   async request<T>(request: api.Request | { do: "version" }, signal?: AbortSignal): Promise<T> {
     if (IS_OF_THE_CONNECTION.test(request.do))
       throw new RequestError(`\`${request.do}\` is only for a connection of your own`, true, "unreadable");
-    const isOfFiles = IS_OF_FILES.test(request.do) && this.#api >= API_OF_WAITING_FILES;
-    if (IS_MULTIPLEXED.test(request.do) || isOfFiles) return this.#askWithTag(request, signal);
+    if (IS_MULTIPLEXED.test(request.do)) return this.#askWithTag(request, signal);
     if (IS_SLOW.test(request.do) || ("wait" in request && request.wait)) return this.#askApart(request, signal);
     return unlessAborted(this.#watch(this.#main.ask<T>(request)), signal);
   }

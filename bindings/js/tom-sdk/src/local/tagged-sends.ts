@@ -4,9 +4,6 @@ import { type api, ClosedError } from "tom-protocol";
 import type { Accepted } from "../backend.js";
 import { type Connection, failureIn } from "./connection.js";
 
-/** The first version whose `send` has `life_s`, `quiet`, `trace` and `automatic`. */
-const API_WITH_OPTIONS = 6;
-
 interface Delivery {
   tag: number;
   id: string;
@@ -22,7 +19,6 @@ export class TaggedSends {
 
   constructor(
     private readonly connection: Connection,
-    private readonly version: number,
     private readonly store: string,
   ) {
     connection.onLine = (answer: Delivery) => {
@@ -41,14 +37,12 @@ export class TaggedSends {
     // messages under way, so it can be asked for them.
     if (this.store === "off") return false;
     const { to, port, life_s, require_hybrid = false, quiet = false, trace = false, automatic = false } = request;
-    const hasOptions = this.version >= API_WITH_OPTIONS;
     // The error for a field of the wrong kind would have no tag.
     return (
       isText(to) &&
       isText(port ?? "") &&
-      typeof require_hybrid === "boolean" &&
-      ((life_s ?? null) === null || (hasOptions && Number.isSafeInteger(life_s) && Number(life_s) > 0)) &&
-      [quiet, trace, automatic].every((flag) => flag === false || (hasOptions && flag === true))
+      ((life_s ?? null) === null || (Number.isSafeInteger(life_s) && Number(life_s) > 0)) &&
+      [require_hybrid, quiet, trace, automatic].every((flag) => typeof flag === "boolean")
     );
   }
 

@@ -12,7 +12,7 @@ export interface Asked {
   request?: api.Request;
 }
 
-/** A leader of release 0.3 ignores `again`, and would carry out a plain repetition twice. */
+/** `again` repeats a request that may have been lost. */
 export type ToLeader = { hello: true } | { ping: true } | { confirm: Name } | Asked | { again: Asked };
 
 export type FromLeader =

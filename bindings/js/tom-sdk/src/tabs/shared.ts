@@ -1,13 +1,13 @@
 /** One node for all tabs of an origin. When its tab closes, the one that has waited longest takes over. */
 
-import { type api, ClosedError, RequestError } from "tom-protocol";
+import { type api, ClosedError, CodedError, RequestError } from "tom-protocol";
 import { type Backend, expectIdentity, type Notice, type Options } from "../backend.js";
 import { type Asked, type FromLeader, lead, type ToLeader } from "./leader.js";
-import { codeOfReleased } from "./released.js";
 import { Watchdog } from "./watchdog.js";
 
 /** Each message of a leader has one of these keys. Other tabs use the same channel. */
 const FROM_LEADER = ["leader", "notice", "pong", "to"];
+const TOO_OLD = "another tab runs the node, and is older than release 0.7; close that tab";
 
 interface Caller {
   asked: Asked;
@@ -61,6 +61,14 @@ class Shared implements Backend {
       });
       running.catch(failed);
     });
+    if (!this.#own) await this.#checkRelease();
+  }
+
+  /** A leader names no version, but its status has `declines` from release 0.7 on. */
+  async #checkRelease(): Promise<void> {
+    // The leader may close just now, which must not fail the start.
+    const status = await this.request({ do: "status" }).catch(() => undefined);
+    if (status && !("declines" in status)) throw new CodedError(TOO_OLD, { code: "unsupported" });
   }
 
   #post(message: ToLeader): void {
@@ -90,8 +98,7 @@ class Shared implements Backend {
     } else if ("to" in message && message.to === this.#tab) {
       const caller = this.#callers.get(message.number);
       if (message.error === undefined) caller?.resolve(message.answer as never);
-      else
-        caller?.reject(new RequestError(message.error, !!message.input, message.code ?? codeOfReleased(message.error)));
+      else caller?.reject(new RequestError(message.error, !!message.input, message.code));
     }
   }
 

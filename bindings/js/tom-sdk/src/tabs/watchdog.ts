@@ -4,7 +4,6 @@ import type { ToLeader } from "./leader.js";
 
 const LOOK_EVERY_MS = 500;
 /** Silence is counted in looks and not in time, so that a tab that has been frozen itself blames nobody. */
-const LOOKS_UNTIL_HELLO = 2;
 const LOOKS_UNTIL_STALL = 4;
 
 export interface Watched {
@@ -48,8 +47,6 @@ export class Watchdog {
     }
     this.#silentLooks++;
     this.watched.post({ ping: true });
-    // A leader of release 0.3 answers only this, and at length.
-    if (this.#silentLooks === LOOKS_UNTIL_HELLO) this.watched.post({ hello: true });
     if (this.#silentLooks === LOOKS_UNTIL_STALL) this.#report(true);
   }
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from .._bridge import T
-from .._errors import ClosedError, CodedError, GoneError, coded
+from .._errors import ClosedError, CodedError, GoneError, InvalidError, coded
 from .._streams import spawn
 from .connection import Connection
 from .dial import dial
@@ -20,8 +20,8 @@ from .lines import Lost
 
 log = logging.getLogger("tom_protocol")
 
-# That of release 0.5, whose errors are the first with codes.
-_LEAST_API = 4
+# That of release 0.7.
+_LEAST_API = 6
 # In seconds.
 PAUSE = 0.05
 _HANDSHAKE = 10
@@ -34,7 +34,6 @@ class Session:
 
     run: int
     """The number of sessions before this one."""
-    api: int
     main: Connection
     """Services and subscriptions last as long as it does."""
     multiplexed: Connection
@@ -192,9 +191,9 @@ class Link:
             return connection
 
         main = await open_one()
-        api: int = (await main.ask({"do": "version"}))["api"]
-        if api < _LEAST_API:
-            raise coded(GoneError(f"the node at {self._path} is older than release 0.5"), "unsupported")
+        if await _api_version(main) < _LEAST_API:
+            text = f"the node at {self._path} is older than release 0.7; end it with `tom stop`, and start a newer one"
+            raise coded(GoneError(text), "unsupported")
         address = (await main.ask({"do": "status"}))["address"]
         if self.address not in ("", address):
             raise coded(GoneError(f"the node at {self._path} has another identity now"), "other_identity")
@@ -203,7 +202,7 @@ class Link:
         await (await open_one(self.on_broadcast)).ask({"do": "broadcasts"})
         multiplexed = await open_one()
         await multiplexed.ask({"do": "multiplex"})
-        return Session(self.run, api, main, multiplexed)
+        return Session(self.run, main, multiplexed)
 
     def _lose(self, session: Session, connections: list[Connection]) -> None:
         if self.session is session:
@@ -235,6 +234,14 @@ class Link:
     def _give_up(self, why: GoneError) -> None:
         log.error("%s", why)
         self.end(why)
+
+
+async def _api_version(connection: Connection) -> int:
+    try:
+        return int((await connection.ask({"do": "version"}))["api"])
+    except InvalidError:
+        # It does not know the request.
+        return 0
 
 
 def resolve(future: asyncio.Future[None]) -> None:

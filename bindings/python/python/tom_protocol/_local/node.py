@@ -139,6 +139,6 @@ class RunningNode(Backend):
                 balance=score["balance"],
                 standing=score["standing_percent"],
                 probation=score["probation"],
-                relay_standing=score.get("relay_standing_percent"),
+                relay_standing=score["relay_standing_percent"],
             ),
         )

@@ -24,7 +24,6 @@ _OVERHEAD = 1 << 10
 # These shares keep a recipient whose outbox is full from holding up others. They also bound what a crash leaves unknown.
 _BYTES_PER_RECIPIENT = 128 << 10
 _SHARED_BYTES = 512 << 10
-_FIRST_API_WITH_LIFETIME = 6
 
 
 @dataclass(eq=False)
@@ -32,7 +31,6 @@ class _Unaccepted:
     tag: int
     line: bytes
     size: int
-    has_lifetime: bool
     lane: _Lane
     accepted: asyncio.Future[Sent | Exception]
     mark: int = 0
@@ -63,7 +61,6 @@ class Outbox:
         self._accepted: weakref.WeakValueDictionary[int, Sent] = weakref.WeakValueDictionary()
         self._connection: Connection | None = None
         self._opening: asyncio.Task[None] | None = None
-        self._api = 0
 
     async def submit(self, message: Outgoing, deadline: float | None) -> Sent:
         self._link.check()
@@ -71,7 +68,7 @@ class Outbox:
         line = encode(_request(message, tag))
         lane = self._lanes.setdefault(key, _Lane(key))
         size, accepted = len(message.data) + _OVERHEAD, self._link.loop.create_future()
-        waiting = _Unaccepted(tag, line, size, message.lifetime is not None, lane, accepted)
+        waiting = _Unaccepted(tag, line, size, lane, accepted)
         lane.unwritten.append(waiting)
         self._write(lane)
         try:
@@ -92,8 +89,6 @@ class Outbox:
             elif self._connection is None:
                 self._opening = self._opening or self._link.spawn(self._open())
                 return
-            elif first.has_lifetime and self._api < _FIRST_API_WITH_LIFETIME:
-                first.end(RefusedError("a lifetime needs a node of release 0.7", "other", "unsupported"))
             elif self._has_room(lane):
                 first.mark = self._connection.write(first.line)
                 self._written[first.tag] = lane.unwritten.popleft()
@@ -117,7 +112,6 @@ class Outbox:
 
     async def _open(self) -> None:
         try:
-            self._api = (await self._link.connected()).api
             self._connection = connection = await self._link.open()
             connection.on_line = self._hear
             connection.ended.add_done_callback(lambda _: self._lose(connection))

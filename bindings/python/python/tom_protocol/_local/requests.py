@@ -4,20 +4,17 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from contextlib import suppress
+from contextlib import closing, suppress
 from typing import Any
 
 from .._backend import NUMBERS_PER_RUN
 from .._errors import CodedError, InvalidError, RefusedError, UnknownOutcomeError, coded
-from .connection import Asked, Connection
+from .connection import Asked
 from .lines import Lost
 from .link import PAUSE, Link, Session
 from .owned import Owned, Request
 from .streams import Streams, stream_lost
 
-# From this version on, `multiplex` takes more than calls and streams.
-_MULTIPLEXES_ALL = 6
-_MAX_IDLE = 8
 _DEFAULT_DEADLINE_MS = 10_000
 
 # These have no answer or many, which would be taken for those of other requests.
@@ -28,9 +25,7 @@ _OF_MAIN = {
     *("serve", "services", "subscribe", "subscriptions", "unserve", "unsubscribe"),
 }
 _OF_A_STREAM = {"reply", "stream_close", "stream_read", "stream_wait", "stream_write"}
-_ALWAYS_MULTIPLEXED = {"accept", "call", "connect", *_OF_A_STREAM}
-# These wait for other nodes or for a whole file, and would hold up the requests behind them.
-_SLOW = {"anchor", "deposit", "dial", "find", "post_file", "set_anchor"}
+_WITH_STREAMS = {"accept", "call", "connect", *_OF_A_STREAM}
 # Carrying these out twice is the same as once, or the first time has ended with the connection.
 _REPEATABLE = {
     *("accept", "anchor", "blocked", "contacts", "dial", "encryption", "find", "grants", "groups", "invite", "join"),
@@ -46,7 +41,6 @@ class Requests:
         self._owned = Owned()
         self._streams = Streams(link)
         self._told: deque[Request] = deque()
-        self._idle: list[Connection] = []
         self._abandoned: dict[str, Asked] = {}
         """For a topic or a group, the request that still waits in the node although its reader has left."""
         link.restore.append(self._owned.restore)
@@ -109,56 +103,35 @@ class Requests:
             if name in ("serve", "subscribe"):
                 self._owned.note(request, answer)
             return answer
-        if name in _ALWAYS_MULTIPLEXED:
+        if name in _WITH_STREAMS:
             return await self._streams.ask(session, request)
         if name == "publications":
             return await self._ask_for_publications(session, request)
         if name == "posts":
             return await self._ask_for_page(session, request, request.get("group", ""))
-        return await self._ask_other(session, request)
-
-    async def _ask_other(self, session: Session, request: Request) -> Any:
-        name = request.get("do")
         # Only the end of its connection cancels a request.
         if name == "fetch_file":
             return await self._ask_apart(request)
-        if session.api >= _MULTIPLEXES_ALL:
-            return await session.multiplexed.begin(request, tagged=True).answer()
-        if name in _SLOW or request.get("wait") or name == "submit" and request.get("wait_ms"):
-            return await self._ask_apart(request)
-        return await session.main.ask(request)
+        return await _ask_with_tag(session, request)
 
     async def _ask_apart(self, request: Request) -> Any:
-        self._idle = [it for it in self._idle if not it.ended.done()]
-        connection = self._idle.pop() if self._idle else await self._link.open()
-        try:
-            answer = await connection.ask(request)
-        except BaseException:
-            connection.close()
-            raise
-        if len(self._idle) < _MAX_IDLE:
-            self._idle.append(connection)
-        else:
-            connection.close()
-        return answer
+        with closing(await self._link.open()) as connection:
+            return await connection.ask(request)
 
     async def _ask_for_publications(self, session: Session, request: Request) -> Any:
         run, after = divmod(request.get("after") or 0, NUMBERS_PER_RUN)
         after = after if run == session.run else 0
         page = await self._ask_for_page(session, {**request, "after": after}, request["topic"])
         for entry in page:
-            # A node of release 0.6 counts no losses, but its places have no gaps.
-            entry.setdefault("missed", entry["place"] - after - 1 if after else 0)
-            after = entry["place"]
             entry["place"] += session.run * NUMBERS_PER_RUN
         return page
 
     async def _ask_for_page(self, session: Session, request: Request, key: str) -> Any:
         """Readers that time out again and again must not use up the node's room for waiting requests."""
-        if session.api < _MULTIPLEXES_ALL or not request.get("wait"):
-            return await self._ask_other(session, request)
+        if not request.get("wait"):
+            return await _ask_with_tag(session, request)
         while earlier := self._abandoned.get(key):
-            if page := await self._ask_other(session, {**request, "wait": False}):
+            if page := await _ask_with_tag(session, {**request, "wait": False}):
                 return page
             await self._link.wait(earlier.answered)
             self._forget(key, earlier)
@@ -173,6 +146,10 @@ class Requests:
     def _forget(self, key: str, asked: Asked) -> None:
         if self._abandoned.get(key) is asked:
             del self._abandoned[key]
+
+
+async def _ask_with_tag(session: Session, request: Request) -> Any:
+    return await session.multiplexed.begin(request, tagged=True).answer()
 
 
 def _cut_off(request: Request) -> CodedError:
