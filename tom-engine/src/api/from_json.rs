@@ -1,6 +1,6 @@
 //! Reads replies and events back from their JSON. It is public only for the command `tom`, and may change in any release.
 //!
-//! The node that wrote the JSON may be of an earlier or a later release, so reading is lenient:
+//! The node that wrote the JSON may be of another release or a smaller build, so reading is lenient:
 //!
 //! - An unknown field is ignored.
 //! - A missing number is 0, a missing flag is false, and a missing text or list is empty.

@@ -17,10 +17,10 @@ requests! {
         hex: Hex,
         [/** The message's lifetime in seconds, from 1 to 86,100. Default: 86,100. */ life_s: Option<u64>],
         [/** Whether to ask relays to name themselves. The request `path` lists them once the message is proven. */ trace: bool],
-        [/** The name of the recipient's port, which has to be open. A node of release 0.2 has no named ports. */ port: Option<String>],
-        [/** Whether both ends keep their IP addresses from each other. A node of release 0.2 drops such a message. */ quiet: bool],
+        [/** The name of the recipient's port, which has to be open. */ port: Option<String>],
+        [/** Whether both ends keep their IP addresses from each other. */ quiet: bool],
         [/** Whether a program sends this unasked, as a bot does. The recipient then does not become a contact. */ automatic: bool],
-        [/** Whether the message waits, and may expire, rather than leave without hybrid encryption. A node of release 0.3 ignores this, and refuses the request `encryption`. */ require_hybrid: bool],
+        [/** Whether the message waits, and may expire, rather than leave without hybrid encryption. */ require_hybrid: bool],
         [/** For how many milliseconds to wait for room in the outbox. Messages that wait for the same port of one recipient are accepted in order. Default: 0. */ wait_ms: u32],
         ..invites
     }
@@ -118,7 +118,7 @@ requests! {
         port: String,
         [/** The addresses that may write to the port. */ allow: Vec<Address>],
         [/** Whether everybody may write to the port. */ public: bool],
-        [/** Whether the port takes only messages with hybrid encryption, and this node sends only such to that port of others. Default: no, or as before if the port is open. A node of release 0.3 ignores this, and lacks it in its reply. */ require_hybrid: Option<bool>],
+        [/** Whether the port takes only messages with hybrid encryption, and this node sends only such to that port of others. Default: no, or as before if the port is open. */ require_hybrid: Option<bool>],
     }
     /// Closes a port. Messages that have already arrived can still be read.
     "close_port" ClosePort -> reply::Done {
@@ -144,7 +144,7 @@ requests! {
         /// Whether to slow strangers.
         on: bool,
         [/** Whether the messages that a program has taken count too, as they should if a person has to read them. Over the local API this ends with the connection. */ taken: bool],
-        [/** Whether to change only `taken`, and leave slowing on or off as it is. A node of release 0.5 ignores this. */ only_taken: bool],
+        [/** Whether to change only `taken`, and leave slowing on or off as it is. */ only_taken: bool],
     }
     /// Lists the contacts: those whom the user has written to, offered a file, invited to a group or joined.
     [skip] "contacts" Contacts -> Vec<reply::Contact> {}

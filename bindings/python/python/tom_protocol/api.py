@@ -531,7 +531,7 @@ class OpenPortRequest(_OpenPortRequest, TypedDict, total=False):
     """Opens a port for messages, or changes who may write to it. The port stays open across restarts."""
     allow: list[Address]  # The addresses that may write to the port.
     public: bool  # Whether everybody may write to the port.
-    require_hybrid: bool | None  # Whether the port takes only messages with hybrid encryption, and this node sends only such to that port of others. Default: no, or as before if the port is open. A node of release 0.3 ignores this, and lacks it in its reply.
+    require_hybrid: bool | None  # Whether the port takes only messages with hybrid encryption, and this node sends only such to that port of others. Default: no, or as before if the port is open.
 
 class OpenedPort(TypedDict):
     """A port that is open for messages."""
@@ -961,7 +961,7 @@ class _SlowStrangersRequest(TypedDict):
 class SlowStrangersRequest(_SlowStrangersRequest, TypedDict, total=False):
     """Sets whether a stranger's messages are taken ever more slowly. Contacts and named ports are never slowed. It is
     on in `tom node` and off in a library. Once it is turned off, it stays off across restarts."""
-    only_taken: bool  # Whether to change only `taken`, and leave slowing on or off as it is. A node of release 0.5 ignores this.
+    only_taken: bool  # Whether to change only `taken`, and leave slowing on or off as it is.
     taken: bool  # Whether the messages that a program has taken count too, as they should if a person has to read them. Over the local API this ends with the connection.
 
 SlowStrangersAnswer: TypeAlias = Done
@@ -1192,9 +1192,9 @@ class SubmitRequest(_SubmitRequest, TypedDict, total=False):
     progress."""
     automatic: bool  # Whether a program sends this unasked, as a bot does. The recipient then does not become a contact.
     life_s: int | None  # The message's lifetime in seconds, from 1 to 86,100. Default: 86,100.
-    port: str | None  # The name of the recipient's port, which has to be open. A node of release 0.2 has no named ports.
-    quiet: bool  # Whether both ends keep their IP addresses from each other. A node of release 0.2 drops such a message.
-    require_hybrid: bool  # Whether the message waits, and may expire, rather than leave without hybrid encryption. A node of release 0.3 ignores this, and refuses the request `encryption`.
+    port: str | None  # The name of the recipient's port, which has to be open.
+    quiet: bool  # Whether both ends keep their IP addresses from each other.
+    require_hybrid: bool  # Whether the message waits, and may expire, rather than leave without hybrid encryption.
     trace: bool  # Whether to ask relays to name themselves. The request `path` lists them once the message is proven.
     wait_ms: int  # For how many milliseconds to wait for room in the outbox. Messages that wait for the same port of one recipient are accepted in order. Default: 0.
 
