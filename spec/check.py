@@ -18,7 +18,7 @@ SPEC = Path(__file__).resolve().parent
 ROOT = SPEC.parent
 PREFIX = {"conventions": "CON", "identity": "IDN", "link": "LNK", "link-noise": "NLK", "envelope": "ENV", "content": "CNT", "session": "SES",
           "delivery": "DLV", "routing": "RTE", "driver": "DRV", "entropy": "ENT", "drops": "DRP", "memory": "MEM", "flow": "FLW", "congestion": "BBR", "order": "ORD", "hardening": "HRD",
-          "conformance": "CNF", "overlay": "OVL", "ring": "RNG", "bridge": "BRG",
+          "conformance": "CNF", "overlay": "OVL", "ring": "RNG",
           "accounts": "ACC", "presence": "PRS", "audits": "AUD", "merit": "MRT", "pacing": "PAC", "gossip": "GSP",
           "link-quic": "QLK", "carriers": "CAR", "custody": "CUS", "guests": "GST", "gateways": "GWY", "prekeys": "PRE", "hybrid": "HYB", "letters": "LET", "traversal": "NAT", "invites": "INV", "rendezvous": "RDV", "radio": "RAD", "sleep": "SLP", "devices": "DEV",
           "encounters": "ENC", "ports": "PRT", "streams": "STR", "services": "SRV", "retirement": "RET", "files": "FIL",

@@ -133,7 +133,7 @@ impl FromStr for Wanted {
 pub enum Extension {
     /// NAT traversal.
     Traversal,
-    /// The ring, and its bridge to nodes of release 0.1.
+    /// The ring.
     Ring,
     /// Accounts, presence and audits.
     Roles,
@@ -238,7 +238,6 @@ impl Extension {
     pub fn of(spec_ref: &str) -> Option<Self> {
         match spec_ref.split_once(".md")?.0 {
             "conformance" if spec_ref.ends_with("#sleeper") => Some(Self::Sleeper),
-            "bridge" => Some(Self::Ring),
             "accounts" | "presence" | "audits" => Some(Self::Roles),
             "streams" | "services" | "files" => Some(Self::Ports),
             "topics" => Some(Self::Groups),

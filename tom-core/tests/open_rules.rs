@@ -1,8 +1,8 @@
 //! What a node of the open network does with a neighbour that says just what a test makes it say.
 //! Spec: overlay.
 
-mod bridge;
 mod helpers;
+mod without_routing;
 
 use crate::common::node::Size;
 use crate::common::{EPOCH, Village, Wire, small};
@@ -10,10 +10,11 @@ use helpers::*;
 use tom_core::api::{self, Input, LinkId};
 use tom_core::config::{NetworkSettings, Settings};
 use tom_core::error::DropReason;
-use tom_core::identity::{Keys, PublicKey, SoftKeys};
+use tom_core::identity::{Keys, SoftKeys};
 use tom_core::time::Span;
 use tom_core::wire::open::{
-    Attachment, Beat, BeatHead, BeatWriter, FoundWriter, OpenFrame, PeersWriter,
+    Attachment, Beat, BeatHead, BeatWriter, FoundWriter, OpenFrame, PeersWriter, RingFrame,
+    RingFrameType,
 };
 use tom_core::wire::port::{Port, PortHeader};
 use tom_core::wire::{Candidate, CandidateList, Candidates, Frame, Handle, Hello, Profile};
@@ -200,11 +201,11 @@ fn whom_the_driver_dialled_is_told_of_others_by_a_node_with_neighbours_enough() 
 fn a_neighbour_that_asks_too_much_waits() {
     let mut village = host(few());
     let (asks, tells) = (guest(&mut village, 1, 1), guest(&mut village, 2, 1));
-    for nonce in 0..200 {
-        let find = made(|out| OpenFrame::find(out, nonce, handle(9)));
-        village.inject(0, asks, &find);
+    let ask = made(|out| PeersWriter::start(out, true)?.finish());
+    for _ in 0..200 {
+        village.inject(0, asks, &ask);
     }
-    let answered = told(&village, asks, 15).len() as u64;
+    let answered = told(&village, asks, 12).len() as u64;
     assert!((8..=120).contains(&answered), "{answered}");
     assert_eq!(village.drops(0, DropReason::RateLimited), 200 - answered);
     for at in 0..31 {
@@ -232,7 +233,7 @@ fn who_wants_to_be_dialled_is_dialled_by_whoever_is_named() {
     assert!(passed.starts_with(&handle(4).0), "with the next one's name");
 }
 
-/// OVL-16, BRG-2.
+/// None of these records has the field ROUTES. OVL-16, OVL-19, RNG-1.
 #[test]
 fn a_question_is_answered_with_the_nearest_and_a_stray_answer_is_none() {
     let mut village = host(few());
@@ -240,32 +241,32 @@ fn a_question_is_answered_with_the_nearest_and_a_stray_answer_is_none() {
     for at in 0..3 {
         village.inject(0, link, &peers(at * 8 + 2..at * 8 + 10));
     }
-    let target = handle(7);
-    village.inject(0, link, &made(|out| OpenFrame::find(out, 77, target)));
-    let answer = told(&village, link, 15).pop().expect("an answer");
-    let Ok(OpenFrame::Found {
-        nonce: 77,
-        beats,
-        contacts,
-    }) = OpenFrame::parse(15, &answer)
-    else {
-        panic!("FOUND");
-    };
-    let beats: Vec<&[u8]> = beats.map(|beat| beat.as_bytes()).collect();
-    assert_eq!(beats, [beat(7)]);
-    let away = |key: &PublicKey| u64::from_be_bytes(key.handle().0) ^ u64::from_be_bytes(target.0);
-    let mut all: Vec<u64> = (2..26)
-        .filter(|n| *n != 7)
-        .map(|n| away(keys(n).public()))
-        .collect();
-    all.sort_unstable();
-    let told: Vec<u64> = contacts
-        .map(|contact| away(&PublicKey::from_bytes(contact.key).expect("a key")))
-        .collect();
-    assert!(told.len() >= 8, "{}", told.len());
-    assert_eq!(told, all[..told.len()]);
+    let target = handle(30);
+    let find = made(|out| OpenFrame::find(out, 77, target));
+    let head = RingFrame::wrapper(RingFrameType::Route, 1, 0, target.0, find.len()).expect("short");
+    village.inject(0, link, &[&head[..], &find].concat());
+    let answer = told(&village, link, 26).pop().expect("an answer");
+
+    let mut all: Vec<u8> = (2..26).collect();
+    all.sort_by_key(|n| u64::from_be_bytes(handle(*n).0) ^ u64::from_be_bytes(target.0));
+    let nearest = made(|out| {
+        let mut found = FoundWriter::start(out, 77)?;
+        assert!(all[..4].iter().all(|n| found.push(&beat(*n))));
+        found.finish(|_| ())
+    });
+    assert!(answer.ends_with(&nearest));
     village.inject(0, link, &nobody(1));
     assert_eq!(village.drops(0, DropReason::ReachUnknown), 1);
+}
+
+/// OVL-19.
+#[test]
+fn a_question_outside_a_route_gets_no_answer() {
+    let mut village = host(few());
+    let (link, own) = (neighbour(&mut village, 1), village.key(0).handle());
+    village.inject(0, link, &made(|out| OpenFrame::find(out, 77, own)));
+    assert_eq!(village.drops(0, DropReason::WrongLink), 1);
+    assert!(told(&village, link, 15).is_empty());
 }
 
 /// Three nodes that are all linked. The link between the first two has just died without a word.

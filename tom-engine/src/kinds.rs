@@ -126,7 +126,7 @@ impl Kind {
                 Cell::GivenUp("a block ends with the run, unless the driver stores decisions")
             }
             (Self::Closed, Promise::Topics) => Cell::GivenUp(
-                "behind peers of release 0.6 or earlier, it finds only the subscribers that those know of",
+                "behind peers that answer no LOCATE, it finds only the subscribers that those know of",
             ),
             (
                 Self::GuestOnLine | Self::GuestOnBus | Self::MeteredGuest | Self::GuestOfGuest,

@@ -30,7 +30,6 @@ COMMANDS = {
     "retire": "retire {statement} --yes",
     "revoke": "revoke {grant}",
     "send_file": "send {to} --no-wait --file {path}",
-    "set_admin": "group admin {group} {address}",
     "set_name": "name {name} {address}",
     "shutdown": "stop",
     "sign_retirement": "retire --print",

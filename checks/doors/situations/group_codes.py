@@ -27,11 +27,3 @@ def leaving_after_a_post(scene: Scene) -> None:
     scene.friend.kill()
     scene.door.ask("post", group=group, hex="00")
     scene.door.ask("leave_group", group=group)
-
-
-@raises("needs_force")
-def heir_hands_the_group_back(scene: Scene) -> None:
-    door, friend, group = scene.door, scene.friend, join_friends_group(scene)
-    friend.ask("set_admin", group=group, address=door.address, admin=True, owner=True)
-    until("the handover", lambda: door.ask("groups")[0]["owner"] == door.address)
-    door.ask("set_admin", group=group, address=friend.address, admin=True, owner=True)

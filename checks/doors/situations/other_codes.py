@@ -27,6 +27,12 @@ elsewhere(
     "a_command_that_waits_for_the_disk_goes_on_once_there_is_room",
 )
 elsewhere(
+    "needs_force",
+    "it needs an owner and its heir that leave at the same moment",
+    "tom-engine/src/tests/above/handover.rs",
+    "the_last_one_who_can_invite_leaves_only_by_force",
+)
+elsewhere(
     "no_clock",
     "a namespace has no wall clock of its own",
     "tom-engine/src/tests/requests.rs",

@@ -181,9 +181,9 @@ fn a_group_is_handed_over_on_request_and_when_its_owner_leaves() {
         let members = ben.ok(&["group", "members", "family"]);
         members.contains("owner    Ben (you)") && !members.contains("Ann")
     });
-    ben.fails(&["group", "leave", "family"], 2, "nobody who stays");
     let promote = ["group", "admin", "family", cat.node.address()];
-    ben.fails(&promote, 2, "release 0.3");
+    ben.ok(&promote);
+    // The flag is accepted, and has no effect.
     ben.ok(&[&promote[..], &["--force"]].concat());
     let (code, _, err) = ben.dir.run(&["group", "leave", "family"]);
     assert!(code == 0 && err.contains("is the owner now"), "{err}");

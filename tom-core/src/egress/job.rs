@@ -88,14 +88,6 @@ pub(crate) enum OverlayJob {
         by: Handle,
         who: Handle,
     },
-    Find {
-        nonce: u32,
-        handle: Handle,
-    },
-    Found {
-        nonce: u32,
-        handle: Handle,
-    },
     /// A peer record for the neighbour to store: this node's, or that of a member that has moved.
     Keep(Handle),
     Links {

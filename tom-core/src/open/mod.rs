@@ -8,7 +8,6 @@ mod maker;
 
 pub(crate) mod accounts;
 pub(crate) mod audits;
-pub(crate) mod compat_0_1;
 pub(crate) mod custody;
 pub(crate) mod encounters;
 pub(crate) mod gossip;
@@ -50,7 +49,7 @@ macro_rules! concerns {
             presence: Attendance,
             encounters: Encounters
             $(, $optional: $view)*;
-            super::ring::Store, super::audits::Store, super::compat_0_1::Store,
+            super::ring::Store, super::audits::Store,
             super::clocks::Clocks, super::twins::Twins
         }
     };

@@ -9,8 +9,6 @@ pub(crate) enum PeriodicTask {
     Review,
     /// Check the links that owe an answer.
     Watch,
-    /// Move the lookups among old nodes on.
-    LookUp,
     /// Ask to be dialled by a stranger.
     Meet,
     /// Sign our peer record again.
@@ -24,10 +22,9 @@ pub(crate) enum PeriodicTask {
 }
 
 impl PeriodicTask {
-    pub(crate) const ALL: [Self; 8] = [
+    pub(crate) const ALL: [Self; 7] = [
         Self::Review,
         Self::Watch,
-        Self::LookUp,
         Self::Meet,
         Self::Sign,
         Self::Publish,

@@ -221,7 +221,7 @@ replies! {
         backups: Vec<String>,
         /// How many nodes have yet to confirm that they have deleted a recalled message. Null unless it has expired or was recalled.
         recalling_at: Option<u32>,
-        /// True if one of them runs release 0.6 or earlier, and so cannot confirm for the nodes that it has given a copy.
+        /// True if one of them passes no recall on, and so cannot confirm for the nodes that it has given a copy.
         #[serde(skip_serializing_if = "Option::is_none")]
         recall_unverified: Option<bool>,
     }
@@ -291,9 +291,9 @@ replies! {
         statement: String,
         /// Those who are to be told, and have not proven it yet.
         untold: Vec<Address>,
-        /// Those of `untold` whose node answers but does not take the statement. It does not know the key, unless it is `outdated`.
+        /// Those of `untold` whose node answers but does not take the statement. It does not know the key, or has no room.
         declining: Vec<Address>,
-        /// Those of `declining` whose node runs release 0.3 to 0.6, and cannot understand the statement. Tell them in another way.
+        /// Always empty.
         outdated: Vec<Address>,
         /// How many nodes may still hold this node's mail for that key, and hand it over. It falls to 0 as they confirm the recall. Unknown ones count as one, for a day after a restore or a start without a store.
         recalling_at: u32,

@@ -386,7 +386,7 @@ requests! {
         admin: bool,
         [/** Whether demoting also reverts all that the admin did, from their first removal of a member on. */ undo: bool],
         [/** Whether promoting hands the group over, so that the member is its owner and this node an admin. */ owner: bool],
-        [/** Whether an owner who has not founded the group acts even though members that run release 0.3 then get no more posts. */ force: bool],
+        [/** Has no effect. */ force: bool],
     }
     /// Leaves a group. An owner first hands it over to the earliest admin, or else to the earliest member.
     [skip] "leave_group" LeaveGroup -> reply::Done {

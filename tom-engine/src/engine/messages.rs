@@ -44,7 +44,7 @@ impl<K: Keys> Engine<K> {
     }
 
     /// Queues a message like [`send`](Self::send), but for any port of the recipient. With `quiet`, neither end tells
-    /// the other its addresses. A node of release 0.2 drops any message that `send` could not have sent.
+    /// the other its addresses. A node without ports drops any message that `send` could not have sent.
     ///
     /// # Errors
     /// As for [`send`](Self::send).

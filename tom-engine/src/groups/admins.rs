@@ -145,7 +145,7 @@ impl Group {
     ) -> Result<(), RequestError> {
         let key = request.address.0;
         let own = cx.address();
-        self.check_owner(&own, request.force)?;
+        self.check_owner(&own)?;
         if key == own {
             return Err(RequestError::input("that address is the owner's own"));
         }

@@ -46,7 +46,7 @@ impl Group {
             record::unstore_invited(cx, &self.id, &key);
         }
         self.remove_retired(cx);
-        if self.ender_of_logs() == Some(own) && self.state == GroupState::Member {
+        if self.owner() == own && self.state == GroupState::Member {
             self.end_stale_logs(cx);
         }
 

@@ -6,7 +6,7 @@ use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 use tom_core::wire::port::PortHeader;
 
-use super::files::{Answer, Ask};
+use super::files::Answer;
 use super::taking::Arrival;
 use super::{Below, Groups};
 use crate::Port;
@@ -131,15 +131,8 @@ impl Groups {
             Frame::Owed { post, bits } => group.posts.on_owed(&post, bits),
             Frame::Have { prove, ids } => group.on_have(cx, from, prove, ids),
             Frame::Want(ids) => group.posts.on_want(&from, ids),
-            Frame::Try(post) => {
-                files
-                    .serving
-                    .on_ask(cx, below.transfers, group, from, post, Ask::Try);
-            }
-            Frame::Fetch(post) => {
-                files
-                    .serving
-                    .on_ask(cx, below.transfers, group, from, post, Ask::Fetch);
+            Frame::Try(post) | Frame::Fetch(post) => {
+                files.serving.on_ask(cx, below.transfers, group, from, post);
             }
             Frame::Gone(post) => files.on_answer(now, id, &from, post, Answer::Gone),
             Frame::Busy(post) => files.on_answer(now, id, &from, post, Answer::Busy),

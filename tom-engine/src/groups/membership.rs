@@ -207,7 +207,7 @@ impl Group {
         }
         let its_logs = open_logs_of(&self.roster, &key);
         if !its_logs.is_empty() {
-            self.check_owner(&own, false)?;
+            self.check_owner(&own)?;
         }
 
         self.end_logs(cx, &its_logs, Ending::Close)?;

@@ -5,16 +5,7 @@ use tom_core::identity::PublicKey;
 use super::group::Group;
 use crate::api::{Code, RequestError};
 use crate::context::Context;
-use crate::wire::roster::{Change, Entry, FOUNDERS_LOG, Roster};
-
-/// Whether an heir has begun or ended a log. Release 0.3 refuses such an entry, and so every later view.
-fn has_heir_acted(roster: &Roster) -> bool {
-    let is_heirs_act = |entry: &Entry| {
-        let is_for_any_log = matches!(entry.change, Change::Add { .. } | Change::Remove { .. });
-        entry.log != FOUNDERS_LOG && !is_for_any_log
-    };
-    roster.entries.iter().any(is_heirs_act)
-}
+use crate::wire::roster::{Change, FOUNDERS_LOG};
 
 impl Group {
     pub(super) const fn founder(&self) -> PublicKey {
@@ -39,31 +30,12 @@ impl Group {
         self.roster.logs[self.owners_log()].signer
     }
 
-    /// Who closes and seals logs unasked. Spec GRP-23.
-    pub(super) fn ender_of_logs(&self) -> Option<PublicKey> {
-        if has_heir_acted(&self.roster) {
-            return Some(self.owner());
-        }
-        // A founder that has got the group back signs as an heir.
-        let founder = self.founder();
-        let signs_as_founder = self.log_of(&founder) == Some(FOUNDERS_LOG);
-        signs_as_founder.then_some(founder)
-    }
-
-    /// Whether this node may begin and end logs. An heir's first time needs its user's consent. Spec GRP-23.
-    pub(super) fn check_owner(&self, own: &PublicKey, is_forced: bool) -> Result<(), RequestError> {
+    /// Whether this node may begin and end logs.
+    pub(super) fn check_owner(&self, own: &PublicKey) -> Result<(), RequestError> {
         if *own != self.owner() {
             return Err(RequestError::coded(
                 Code::NotPermitted,
                 "only the owner names admins, removes them and hands the group over",
-            ));
-        }
-        let is_heir = self.log_of(own) != Some(FOUNDERS_LOG);
-        if is_heir && !is_forced && !has_heir_acted(&self.roster) {
-            return Err(RequestError::coded(
-                Code::NeedsForce,
-                "this group was handed over, so a change of its admins or its owner cuts off members that run \
-                 release 0.3; if none does, change the admin by force",
             ));
         }
         Ok(())
@@ -120,9 +92,7 @@ impl Group {
             // Nobody stays, or only the founder.
             return Ok(());
         };
-        // Leaving by force is no consent to cutting off members.
-        let may_hand_over = self.check_owner(&own, false).is_ok();
-        if may_hand_over && self.hand_over(cx, heir).is_ok() {
+        if own == self.owner() && self.hand_over(cx, heir).is_ok() {
             return Ok(());
         }
         let mut others = self.current.keys_by_rank().filter(|key| *key != own);

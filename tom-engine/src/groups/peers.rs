@@ -29,8 +29,6 @@ pub(super) struct Peer {
     pub(super) is_silent: bool,
     /// The last offer could not name all that it is owed.
     pub(super) is_owed_more: bool,
-    /// It has sent TRY since it last returned. Spec GRP-27.
-    pub(super) knows_try: bool,
 }
 
 impl Peer {

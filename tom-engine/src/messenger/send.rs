@@ -141,7 +141,7 @@ impl<K: Keys> Messenger<K> {
         }
         let body;
         let mut message: Outgoing<'_> = message;
-        // Without a header, a node of release 0.2 can read it.
+        // Without a header, a node without ports can read it.
         if header != PortHeader::default() {
             body = [&header.to_bytes(), message.payload].concat();
             message.payload = &body;

@@ -1,6 +1,6 @@
 //! One sender's messages reach the application in the order of writing. Spec: order.
 //!
-//! The order travels in the messages' ids, so it survives relays, custody and restarts, and old nodes need not know it.
+//! The order travels in the messages' ids, so it survives relays, custody and restarts, and other nodes need not know it.
 
 mod arrivals;
 mod numbering;

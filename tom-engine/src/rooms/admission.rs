@@ -32,7 +32,7 @@ impl Admission for Doorman<'_> {
         let port = Port(message.header.port);
         let own = port.own();
         let is_live = message.header.has(PortHeader::LIVE);
-        // Spec RET-9.
+        // A peer of release 0.7 reports a node that does not prove this probe as outdated. Spec RET-9.
         if is_live && port == Port::REVOCATIONS && message.bytes.is_empty() {
             return self.admit_frame(message, OwnPort::Directory);
         }

@@ -164,7 +164,7 @@ impl Rooms {
             statement: statement.to_text(),
             untold: untold_who(&|_| true),
             declining: untold_who(&|peer| revoking.probes.declines(peer)),
-            outdated: untold_who(&|peer| revoking.probes.is_outdated(peer)),
+            outdated: Vec::new(),
             recalling_at: (cx.unconfirmed_holders_for(&key)).max(has_unknown_holder.into()),
             given_up: None,
         }

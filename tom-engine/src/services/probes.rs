@@ -1,7 +1,6 @@
 //! Tells a contact that is away from one whose node runs, but does not take a retirement. Spec RET-9.
 //!
-//! Such a node drops the statement in silence. But every release since 0.3 proves an empty frame for the directory, and
-//! one that knows retirements also proves an empty frame for revocations.
+//! Such a node drops the statement in silence, but proves an empty frame for the directory.
 
 use alloc::vec::Vec;
 
@@ -18,19 +17,12 @@ const LONGEST_INTERVAL: Span = Span::from_secs(3_600);
 /// A node that has answered so many probes has been online for long enough to prove the statement.
 const ENOUGH_ANSWERS: u8 = 2;
 
-/// What a peer has answered since it was last silent.
-#[derive(Debug, Default)]
-struct Answers {
-    /// For the directory, in a row.
-    count: u8,
-    knows_retirements: bool,
-}
-
 #[derive(Debug, Default)]
 pub(crate) struct Probes {
     /// Those of the last round.
-    asked: SortedMap<MessageId, (PublicKey, Port)>,
-    answers: SortedMap<PublicKey, Answers>,
+    asked: SortedMap<MessageId, PublicKey>,
+    /// How many each peer has answered in a row.
+    answers: SortedMap<PublicKey, u8>,
     last_round: Instant,
     /// It doubles while nobody answers.
     interval: Span,
@@ -39,11 +31,7 @@ pub(crate) struct Probes {
 impl Probes {
     /// Whether a peer's node runs, and yet proves no retirement.
     pub(crate) fn declines(&self, peer: &PublicKey) -> bool {
-        (self.answers.get(peer)).is_some_and(|it| it.count >= ENOUGH_ANSWERS)
-    }
-
-    pub(crate) fn is_outdated(&self, peer: &PublicKey) -> bool {
-        self.declines(peer) && (self.answers.get(peer)).is_some_and(|it| !it.knows_retirements)
+        (self.answers.get(peer)).is_some_and(|count| *count >= ENOUGH_ANSWERS)
     }
 
     /// Somebody new is to be told.
@@ -52,15 +40,10 @@ impl Probes {
     }
 
     pub(super) fn on_proven(&mut self, id: &MessageId) {
-        let Some((peer, port)) = self.asked.remove(id) else {
+        let Some(peer) = self.asked.remove(id) else {
             return;
         };
-        let answers = self.answers.entry(peer).or_default();
-        if port == Port::DIRECTORY {
-            answers.count += 1;
-        } else {
-            answers.knows_retirements = true;
-        }
+        *self.answers.entry(peer).or_default() += 1;
         self.hasten();
     }
 
@@ -71,24 +54,18 @@ impl Probes {
         }
         self.last_round = cx.now();
         self.interval = (self.interval.times(2)).clamp(SHORTEST_INTERVAL, LONGEST_INTERVAL);
-        while let Some((id, (silent, port))) = self.asked.pop_first() {
+        while let Some((id, silent)) = self.asked.pop_first() {
             cx.news().awaited.remove(&id);
-            if port == Port::DIRECTORY {
-                self.answers.remove(&silent);
-            }
+            self.answers.remove(&silent);
         }
         self.answers.retain(|peer, _| untold.contains(peer));
         untold.retain(|peer| !self.answers.contains_key(peer));
         let answered_once = self.answers.keys().filter(|peer| !self.declines(peer));
         let next: Vec<PublicKey> = answered_once.copied().chain(untold).take(most).collect();
         for peer in next {
-            // Unless the first has left, an answer to the second would make the peer look outdated.
-            for port in [Port::REVOCATIONS, Port::DIRECTORY] {
-                let Some(id) = cx.send_probe(peer, port) else {
-                    break;
-                };
+            if let Some(id) = cx.send_probe(peer, Port::DIRECTORY) {
                 cx.news().awaited.insert(id);
-                self.asked.insert(id, (peer, port));
+                self.asked.insert(id, peer);
             }
         }
     }

@@ -7,7 +7,7 @@ use tom_core::time::{Instant, Span};
 use super::limits::{ByKind, Kind, Usage};
 use super::{Reason, StreamId};
 
-/// So many OPENs may wait for an answer. A provider of release 0.3 holds no more refusals for one caller.
+/// So many OPENs may wait for an answer. Spec STR-19.
 const FEW_UNANSWERED: usize = 16;
 /// A provider that has taken many streams may be asked for this part of them at a time.
 const UNANSWERED_PART: usize = 4;

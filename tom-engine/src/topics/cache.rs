@@ -33,7 +33,7 @@ const HELD_PART: usize = 4;
 pub(super) const MAX_QUIET: usize = 256;
 /// A new peer is told of the publications that have come within this time. Spec TOP-7.
 const RECENT: Span = Span::from_secs(5);
-/// The most that it is told of. Releases up to 0.6 ask for no more.
+/// The most that it is told of.
 pub(super) const MAX_REPLAY: usize = 512;
 /// A publication that looks old is still kept for this long, so that it can be read and passed on. Spec TOP-6.
 const SHORTEST_STAY: Span = Span::from_secs(30);

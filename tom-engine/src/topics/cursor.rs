@@ -102,7 +102,7 @@ impl Cursor {
         }
         for mark in self.marks.iter().filter(|it| is_current(it.stamp.expiry)) {
             bytes.extend_from_slice(&mark.publisher);
-            bytes.extend_from_slice(&mark.stamp.number.map_or([0; 8], Number::to_nonce));
+            bytes.extend_from_slice(&mark.stamp.number.to_nonce());
             bytes.extend_from_slice(&mark.stamp.expiry.to_le_bytes());
             bytes.push(mark.is_earlier.into());
         }
@@ -177,6 +177,6 @@ impl Cursor {
 }
 
 fn counts_in_one_run(one: Stamp, other: Stamp) -> Option<(u32, u32)> {
-    let (one, other) = (one.number?, other.number?);
+    let (one, other) = (one.number, other.number);
     (one.run == other.run).then_some((one.count, other.count))
 }

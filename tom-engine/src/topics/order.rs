@@ -33,7 +33,7 @@ pub(super) fn number_after(last: Option<Number>, rng: &mut Drbg) -> Number {
 /// What says when a publication was made.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Stamp {
-    pub(super) number: Option<Number>,
+    pub(super) number: Number,
     pub(super) expiry: u32,
 }
 
@@ -64,10 +64,7 @@ impl Sequence {
         let is_older = stamp.expiry < self.latest_expiry;
         let is_newer = stamp.expiry > self.latest_expiry;
         self.latest_expiry = self.latest_expiry.max(stamp.expiry);
-        let Some(Number { run, count }) = stamp.number else {
-            self.release_through(MAX_COUNT, feed);
-            return feed.push(id, is_older);
-        };
+        let Number { run, count } = stamp.number;
         if self.run != Some(run) {
             if is_older || !is_newer && count > 0 {
                 return feed.push(id, true);
@@ -122,8 +119,7 @@ impl Sequence {
     }
 
     fn count_in_run(&self, stamp: Stamp) -> Option<u32> {
-        let number = stamp.number?;
-        (self.run == Some(number.run)).then_some(number.count)
+        (self.run == Some(stamp.number.run)).then_some(stamp.number.count)
     }
 
     /// A publication leaves the cache, so it cannot be held back any longer.

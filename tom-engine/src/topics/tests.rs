@@ -409,21 +409,20 @@ fn after_a_restart_a_reader_skips_what_it_has_had_and_is_told_what_no_replay_has
 
 /// TOP-17.
 #[test]
-fn after_a_restart_what_has_no_number_or_another_run_is_late_unless_it_is_newer() {
+fn after_a_restart_another_run_is_late_unless_it_is_newer() {
     let other_run = |count| crate::wire::topic::Number { run: [2; 3], count }.to_nonce();
-    let random = |count| [count as u8; 8];
-    for nonce in [other_run, random] as [fn(u32) -> [u8; 8]; 2] {
-        let frames = [0, 1, 2].map(|it| frame_of(0, nonce(it), it, it as u8));
-        let last = if nonce(1) == [1; 8] {
-            nonce(1)
-        } else {
-            numbered(0)
-        };
-        let mut reading = Reading::default();
-        assert_eq!(reading.after_restart([&frame_of(0, last, 1, 1)]).len(), 1);
-        let again = reading.after_restart(&frames);
-        assert_eq!(again, [(0, true, 0), (1, true, 0), (2, false, 0)]);
-    }
+    let frames = [0, 1, 2].map(|it| frame_of(0, other_run(it), it, it as u8));
+    let (last, mut reading) = (frame_of(0, numbered(0), 1, 1), Reading::default());
+    assert_eq!(reading.after_restart([&last]).len(), 1);
+    let again = reading.after_restart(&frames);
+    assert_eq!(again, [(0, true, 0), (1, true, 0), (2, false, 0)]);
+}
+
+/// TOP-6.
+#[test]
+fn a_publication_without_a_number_is_not_taken() {
+    let frames = [frame_of(0, [0; 8], 0, 1), frame_of(0, numbered(0), 0, 2)];
+    assert_eq!(Reading::default().after_restart(&frames), [(2, false, 0)]);
 }
 
 /// TOP-17.

@@ -213,7 +213,8 @@ impl Subscription {
             self.prune(cx, from);
             return;
         }
-        let is_valid = !self.cache.may_have_evicted(publication)
+        let is_valid = publication.is_numbered()
+            && !self.cache.may_have_evicted(publication)
             && is_fresh(cx, &id, publication, &self.cache.forgotten)
             && is_signed(publication, &hash);
         if !is_valid {

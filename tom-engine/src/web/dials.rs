@@ -168,7 +168,7 @@ impl<K: Keys + Clone> Tab<K> {
             self.fail(
                 peer,
                 "no answer over WebTransport; the node is down or behind a NAT, UDP is blocked on the way, or the \
-                 node accepts no browsers, because it is strict or older than release 0.3",
+                 node accepts no browsers, because it is strict",
             );
         }
     }

@@ -46,13 +46,13 @@ impl Number {
         [a, b, c, d, e, f, g, h]
     }
 
-    /// Up to release 0.6, a nonce is random.
+    /// Reads the nonce of a publication that [is numbered](Publication::is_numbered).
     #[must_use]
-    pub fn from_nonce([a, b, c, d, e, f, g, h]: [u8; 8]) -> Option<Self> {
-        ([a, b] == Self::MARK).then_some(Self {
+    pub const fn from_nonce([_, _, c, d, e, f, g, h]: [u8; 8]) -> Self {
+        Self {
             run: [c, d, e],
             count: u32::from_le_bytes([f, g, h, 0]),
-        })
+        }
     }
 }
 
@@ -120,6 +120,12 @@ impl<'a> Publication<'a> {
         put_counted(&mut out, self.grant);
         out.extend(self.body);
         out
+    }
+
+    /// Spec TOP-6.
+    #[must_use]
+    pub fn is_numbered(&self) -> bool {
+        self.nonce.starts_with(&Number::MARK)
     }
 
     /// It covers the topic's key, and all fields but the signature.

@@ -598,7 +598,7 @@ class _Path(TypedDict):
 
 class Path(_Path, TypedDict, total=False):
     """The attempts to deliver an outgoing message. Of one from before a restart, only the `state` may be left."""
-    recall_unverified: bool | None  # True if one of them runs release 0.6 or earlier, and so cannot confirm for the nodes that it has given a copy.
+    recall_unverified: bool | None  # True if one of them passes no recall on, and so cannot confirm for the nodes that it has given a copy.
 
 PathAnswer: TypeAlias = Path | None
 
@@ -817,8 +817,8 @@ class RetireRequest(_RetireRequest, TypedDict, total=False):
 
 class _Retirement(TypedDict):
     address: Address  # The retired address.
-    declining: list[Address]  # Those of `untold` whose node answers but does not take the statement. It does not know the key, unless it is `outdated`.
-    outdated: list[Address]  # Those of `declining` whose node runs release 0.3 to 0.6, and cannot understand the statement. Tell them in another way.
+    declining: list[Address]  # Those of `untold` whose node answers but does not take the statement. It does not know the key, or has no room.
+    outdated: list[Address]  # Always empty.
     recalling_at: int  # How many nodes may still hold this node's mail for that key, and hand it over. It falls to 0 as they confirm the recall. Unknown ones count as one, for a day after a restore or a start without a store.
     statement: str  # The statement, as a text to print or to paste.
     untold: list[Address]  # Those who are to be told, and have not proven it yet.
@@ -915,7 +915,7 @@ class _SetAdminRequest(TypedDict):
 
 class SetAdminRequest(_SetAdminRequest, TypedDict, total=False):
     """Promotes a member to admin or to owner, or demotes an admin. Only the group's owner may do this."""
-    force: bool  # Whether an owner who has not founded the group acts even though members that run release 0.3 then get no more posts.
+    force: bool  # Has no effect.
     owner: bool  # Whether promoting hands the group over, so that the member is its owner and this node an admin.
     undo: bool  # Whether demoting also reverts all that the admin did, from their first removal of a member on.
 

@@ -76,6 +76,15 @@ class Played:
         for i in range(0, len(people), 5):
             self.hear(number, Peers(False, tuple(beat_of(it, time, routes) for it in people[i : i + 5])))
 
+    def find(self, number: int, handle: bytes) -> Found:
+        """Its answer to a FIND that has no hop left."""
+        self.said.clear()
+        self.hear(number, wire.Route(1, 0, handle, link.encode(Find(1, handle))))
+        [(_, reply)] = self.take(wire.Reply)
+        found = codec.parse(reply.frame[0], reply.frame[3:])
+        assert isinstance(found, Found)
+        return found
+
     def run(self, seconds: int, fails: bool = False) -> None:
         end = self.net.now + 1_000 * seconds
         while self.host.wake is not None and self.host.wake <= end:
@@ -99,15 +108,18 @@ class Questions(unittest.TestCase):
         node.run(10)
         self.assertEqual(node.said, [])
 
-    def test_an_old_node_that_looks_itself_up_is_told_the_nearest_contacts(self) -> None:
-        node, asker = Played(), PEOPLE[0]
-        node.up(1, asker)
-        node.know(1, PEOPLE[:40])
-        near = sorted(PEOPLE[1:40], key=lambda it: distance(it.handle, asker.handle))[:12]
-        node.hear(1, Find(1, asker.handle))
-        [(_, found)] = node.take(Found)
-        self.assertEqual(found.beats, ())
-        self.assertEqual([it.pk for it in found.contacts], [it.pk for it in near])
+    def test_a_find_is_answered_with_the_nearest_records_even_without_routes(self) -> None:
+        node, sought = Played(), PEOPLE[50].handle
+        node.up(1, PEOPLE[0])
+        node.know(1, PEOPLE[:40], routes=False)
+        near = sorted(PEOPLE[:40], key=lambda it: distance(it.handle, sought))[:4]
+        self.assertEqual([parse_beat(it).pk for it in node.find(1, sought).beats], [it.pk for it in near])
+
+    def test_a_bare_find_gets_no_answer(self) -> None:
+        node = Played()
+        node.up(1, PEOPLE[0])
+        node.hear(1, Find(1, node.me.handle))
+        self.assertEqual(node.take(Found), [])
 
 
 class Rhythm(unittest.TestCase):
@@ -183,9 +195,7 @@ class Telling(unittest.TestCase):
 
 class Relays(unittest.TestCase):
     def named(self, node: Played) -> list[int]:
-        node.take(Found)
-        node.hear(4, Find(1, node.me.handle))
-        [(_, found)] = node.take(Found)
+        found = node.find(4, node.me.handle)
         relays = parse_beat(found.beats[0]).relays or ()
         return [next(n for n, it in enumerate(PEOPLE) if it.pk == relay.pk) for relay in relays]
 

@@ -15,7 +15,7 @@ from tom.drops import Reason
 from tom.envelope import NO_KEY, Envelope, NackBody, SealBody
 from tom.handshake import Sealed
 from tom.identity import x_public
-from tom.overlay import Find, Found, Keep
+from tom.overlay import Keep
 from tom.prekeys import FRESH, LIFE
 
 HOUR = 3_600
@@ -32,9 +32,7 @@ class Own(unittest.TestCase):
     def told(self) -> Prekey | None:
         """What its beat says when the disk has what it has to have."""
         self.node.net.run(2_000)
-        self.node.said.clear()
-        self.node.hear(1, Find(1, self.node.me.handle))
-        [(_, found)] = self.node.take(Found)
+        found = self.node.find(1, self.node.me.handle)
         return parse_beat(found.beats[0]).prekey
 
     def seal(self, prekey: Prekey, n: int, unix: int = UNIX) -> Sealed:

@@ -111,8 +111,6 @@ class Absent:
         if self._node.config.letters:
             self.keeping.spread_own()  # LET-1
             self._company.chores.soon(self.keeping.spread_own, FIRST_AGAIN)
-        self._company.bridge.fetch_mail()
-        self._company.chores.soon(self._company.bridge.fetch_mail, FIRST_AGAIN)
 
     # Time
 

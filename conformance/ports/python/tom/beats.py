@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from . import overlay
 from .beat import EPOCH, Beat, check_beat, parse_beat
 from .candidates import Candidate
 from .drops import Drop, Reason
 from .identity import handle_of
-from .reader import Contact
 from .ring import points
 
 if TYPE_CHECKING:
@@ -109,12 +106,3 @@ class Beats:
 
     def can_be_dialled(self, it: Known) -> bool:
         return it.failed is None or self._node.now - it.failed >= TRY_AGAIN
-
-    def nearest(self, to: bytes, most: int, which: Callable[[Known], bool]) -> list[Known]:
-        picked = [it for it in self.known.values() if self.can_be_dialled(it) and which(it)]
-        return sorted(picked, key=lambda it: distance(it.handle, to))[:most]
-
-    def contacts(self, to: bytes, asker: bytes) -> tuple[Contact, ...]:
-        """BRG-2."""
-        near = self.nearest(to, overlay.MAX_CONTACTS, lambda it: it.beat.serves and it.handle not in (to, asker))
-        return tuple(Contact(it.beat.pk, place(it.beat.addresses)) for it in near)

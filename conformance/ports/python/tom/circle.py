@@ -104,7 +104,7 @@ class Circle:
         company, bond = self._company, self._company.bonds[k.number]
         if not bond.near and not self._admits(k, what):
             self._say(k, NO)
-            if what == NEED or not bond.routes:
+            if what == NEED:
                 company.hearsay.tell(k, False)
             return
         bond.needs_us, bond.sent_need = True, what == NEED

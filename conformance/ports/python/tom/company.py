@@ -16,7 +16,6 @@ from .audits.orders import Orders
 from .audits.validator import Validator
 from .beat import EPOCH_MS
 from .beats import Beats
-from .bridge import Bridge
 from .chores import Chores
 from .circle import Circle, Request
 from .conventions import H, un_le
@@ -91,7 +90,7 @@ class Bond:
             return self.beats
         if isinstance(frame, (wire.Route, custody.Store)):
             return self.stores
-        return self.requests if isinstance(frame, (overlay.Frame, Question)) and not isinstance(frame, overlay.Found) else None
+        return self.requests if isinstance(frame, (overlay.Frame, Question)) else None
 
 
 class Company:
@@ -119,7 +118,6 @@ class Company:
         self.trust = Trust(node, self)
         self.health = Health(node, self)
         self.silence = Silence(node, self)
-        self.bridge = Bridge(node, self)
         self.tree = Tree(node)
         self.ledger = Ledger(node, self)
         self.roles = Roles(node, self)
@@ -221,7 +219,6 @@ class Company:
             return
         self.own.greeted(k)
         self.dials.greeted(k)
-        self.bridge.lookups.greeted(k)
         if bond.routes:
             k.pings = Bucket(8, MINUTE // 60)  # RNG-31
             self.lists.greeted(k)
@@ -303,8 +300,6 @@ class Company:
         elif isinstance(frame, gossip.Frame):
             self.circle.require(k)
             self.tree.frame(k, frame)
-        elif isinstance(frame, overlay.Found):
-            self.bridge.lookups.on_found(k, frame)
         elif isinstance(frame, overlay.Frame):
             self._request(k, frame)
         elif isinstance(frame, Vitals):
@@ -314,7 +309,7 @@ class Company:
         else:
             raise Drop(Reason.WRONG_LINK)  # AUD-1
 
-    def _request(self, k: Link, frame: Neighbour | overlay.Peers | overlay.Meet | overlay.Find | overlay.Keep) -> None:
+    def _request(self, k: Link, frame: overlay.Frame) -> None:
         if isinstance(frame, Neighbour):
             self.circle.word(k, frame.what)
         elif isinstance(frame, overlay.Peers):
@@ -322,7 +317,9 @@ class Company:
         elif isinstance(frame, overlay.Meet):
             self.hearsay.on_meet(k, frame)
         elif isinstance(frame, overlay.Find):
-            self.bridge.on_find(k, frame)
+            raise Drop(Reason.WRONG_LINK)  # OVL-19
+        elif isinstance(frame, overlay.Found):
+            raise Drop(Reason.REACH_UNKNOWN)
         else:
             self.hearsay.learn(k, frame.beat)
 

@@ -80,7 +80,6 @@ class Hearsay:
         before = company.beats.known.get(handle_of(raw[:32]))
         who = company.beats.learn(raw)
         if who is not None and company.beats.known[who] is not before:
-            company.bridge.newer_record(k, company.beats.known[who])
             if raw[:32] in company.standing.homes:
                 company.own.changed()  # OVL-41
         return who

@@ -325,8 +325,6 @@ class Keeping:
         self._looks[place] = self._node.now + self._again()
         if self._node.unix is not None:
             self._rounds.begin(here, self._found, is_sender=any(self.kept[env.ref].giver == OWN for env in here))
-            if self._company.bridge.is_old(here[0].dst) and not self._node.routes.leads(here[0].dst):
-                self._company.shortcuts.seek(here[0].dst, 2)  # BRG-8
 
     def _found(self, ref: bytes, holder: bytes) -> None:
         it = self.kept.get(ref)

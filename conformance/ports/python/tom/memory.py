@@ -188,7 +188,7 @@ class Entropy:
         return int.from_bytes(self._draw("nonce"), "little")
 
     def find(self) -> int:
-        """Of a ROUTE, a round of custody or a lookup among old nodes."""
+        """Of a ROUTE or a round of custody."""
         return int.from_bytes(self._draw("find"), "little")
 
     def prekey(self) -> bytes:

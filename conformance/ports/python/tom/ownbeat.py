@@ -114,7 +114,6 @@ class OwnBeat:
     def _send_along(self) -> None:
         self._quiet_until = self._node.now + PUBLISH_AGAIN
         self._company.requests.send(self._node.me.handle, overlay.Keep(self.raw))
-        self._company.bridge.publish()
 
     # Serving
 

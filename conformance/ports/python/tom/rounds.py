@@ -82,15 +82,9 @@ class Rounds:
         it = Round(self._node.entropy.find(), dst, by_ref, found, self._node.now, [], set(by_ref))
         remember(self._open, it.nonce, it, MOST)
         self._ask_ring(it, REPEATS)
-        self._ask(it, self._direct(dst, is_sender))
-        if is_sender:
-            self._company.bridge.find_holders(custody.place_of(dst, envelopes[0].expiry), partial(self._ask, it))
-
-    def _ask(self, it: Round, links: list[Link]) -> None:
-        for k in links:
-            if k not in it.direct and k.handle != it.dst:
-                it.direct.append(k)
-                self._check(it, k, tuple(it.envelopes))
+        it.direct = self._direct(dst, is_sender)
+        for k in it.direct:
+            self._check(it, k, tuple(it.envelopes))
 
     def _ask_ring(self, it: Round, repeats: int) -> None:
         refs = tuple(ref for ref in it.envelopes if ref in it.unshown)
@@ -151,14 +145,10 @@ class Rounds:
         """Gives the ACK to those that a round asks, and to the holders that earlier rounds found (CUS-9)."""
         dst, ack = env.dst, link.EnvelopeFrame(envelope.encode(Envelope(body, env.expiry)))
 
-        def give(links: list[Link]) -> None:
-            for k in links:
-                self._node.put(k, FIRST, ack)
-
         def send() -> None:
             self._company.requests.send(dst, ack)
             direct = self._direct(dst, is_sender)
-            give([k for k in self._node.links.values() if k in direct or k.handle in holders])
-            self._company.bridge.find_holders(custody.place_of(dst, env.expiry), give)
+            for k in [k for k in self._node.links.values() if k in direct or k.handle in holders]:
+                self._node.put(k, FIRST, ack)
 
         self._company.chores.soon(send, 0 if custody.is_marked(body) else tuning.ROUND_DELAY.after_proof)

@@ -35,16 +35,13 @@ class Shortcuts:
 
     def unproven(self, dst: bytes, attempt: int) -> None:
         """OVL-22, first case."""
-        if (attempt >= 2 or self._company.bridge.may_be_old(dst)) and not self._node.routes.leads(dst):
+        if attempt >= 2 and not self._node.routes.leads(dst):
             self.seek(dst, 2)
 
     def relaying(self, in_link: Link, q: Query) -> None:
-        """OVL-22, BRG-3."""
-        company = self._company
-        if company.is_outside(in_link):
+        """OVL-22."""
+        if self._company.is_outside(in_link):
             self.unproven(q.handle, q.attempt)
-        if company.bridge.is_old(q.handle) and not self._node.routes.leads(q.handle) and not company.hops.next(q, True):
-            company.bridge.dial(q.handle)
 
     def proven(self, dst: bytes, k: Link, counter: int) -> None:
         """OVL-22, second case."""
@@ -69,7 +66,6 @@ class Shortcuts:
                 wait = min(3 * last.wait, LONGEST_WAIT)
         remember(self._sought, dst, Sought(now, wait, signed), MOST)
         self._company.requests.find(dst, lambda: self.dial(dst, relays))
-        self._company.bridge.seek(dst, relays)
 
     def may_probe(self, dst: bytes) -> bool:
         """REACH? leaves once in each interval (OVL-24)."""

@@ -211,13 +211,15 @@ fn prekey_from_the_future_is_not_announced(d: &mut Dialogue) -> Result<()> {
 fn neighbour_gets_limited_answers(d: &mut Dialogue) -> Result<()> {
     start(d)?;
     add_neighbour(d, "11.0.0.1")?;
-    for nonce in 0..200 {
-        d.datagram(ANN, &frame(FIND, &[nonce; 12]))?;
+    let heard = d.peers[ANN].frames.len();
+    for _ in 0..200 {
+        d.datagram(ANN, &frame(PEERS, &[1, 0]))?;
     }
     let answers = d.peers[ANN]
         .frames
         .iter()
-        .filter(|(ftype, _)| *ftype == FOUND)
+        .skip(heard)
+        .filter(|(ftype, _)| *ftype == PEERS)
         .count();
     check(
         "OVL-8",

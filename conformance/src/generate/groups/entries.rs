@@ -161,25 +161,14 @@ fn handed_over(sheet: &mut Sheet, before: &Before) -> Result<()> {
 
     let mut script = before.script.clone();
     let handover = script.open(before.opened, ANN);
-    // Release 0.3 takes the heir for an admin, and refuses both entries. Spec GRP-23.
-    let mut earlier = script.clone();
-    let mut refusal = |place| {
-        earlier.refused.push(place);
-        earlier.answer(
-            &[before.added, handover],
-            &[OWNER.plain(), ANN.admin(), BOB.plain()],
-        )
-    };
     let appointed = script.open(handover.root(ANN), BOB);
     let heads = [before.added, appointed];
     script.gives(sheet, "an heir makes an admin", &heads, &members)?;
-    sheet.also("an heir makes an admin", refusal(script.entries.len() - 1))?;
 
     let closed = script.close(appointed, appointed.root(BOB));
     let demoted = [OWNER.plain(), ANN.admin(), BOB.plain()];
     let heads = [before.added, closed];
     script.gives(sheet, "an heir closes a log", &heads, &demoted)?;
-    sheet.also("an heir closes a log", refusal(script.entries.len() - 1))?;
 
     let mut script = before.script.clone();
     let second = script.open(before.opened, BOB);

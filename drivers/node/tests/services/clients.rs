@@ -76,9 +76,8 @@ fn no_tool_has_a_dot_in_its_name_or_the_name_of_another() {
         let tool = tools.iter().find(|tool| tool["name"] == name).unwrap();
         assert_eq!(tool["description"], service);
     }
-    for name in ["a_b_", "a.b"] {
-        assert_eq!(mcp.call(name, json!({}))["result"]["isError"], false);
-    }
+    assert_eq!(mcp.call("a_b_", json!({}))["result"]["isError"], false);
+    assert!(mcp.call("a.b", json!({}))["error"].is_object());
 }
 
 #[test]

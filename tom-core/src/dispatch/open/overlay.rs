@@ -5,7 +5,6 @@ use crate::context::{Context, Step};
 use crate::crypto::Suite;
 use crate::dispatch::World;
 use crate::dispatch::door::Hybrid;
-use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
 use crate::open::custody::Host as _;
@@ -80,21 +79,9 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
         self.remember_prekey(handle, peer_record);
     }
 
-    fn holds_mail_for(&mut self, dst: Handle) -> bool {
-        self.open
-            .custody()
-            .is_some_and(|custody| custody.holds_for(dst))
-    }
-
     fn behind_guests(&mut self) -> alloc::vec::Vec<Handle> {
         let named = self.open.named().map_or(&[][..], |it| it.all());
         named.iter().map(|(node, _)| *node).collect()
-    }
-
-    fn holder_found(&mut self, place: Handle, at: LinkRef) {
-        if let Some((mut custody, cx, ..)) = self.custody() {
-            custody.ask_also(cx, place, at);
-        }
     }
 
     fn leaf_set_changed(&mut self) {

@@ -421,11 +421,8 @@ pub(super) fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
     for holder in unlinked.into_iter().flatten().filter(|_| must_dial) {
         dial(host, holder);
     }
-    // Only the sender looks further. Spec BRG-7.
+    // Only the sender has a message to report on.
     id?;
-    if (host.ring()).is_some_and(|(ring, ..)| ring.peers.is_among_old_nodes()) {
-        host.look_up_among_old_nodes(place_of(dst, expiry), 0);
-    }
     for idx in due.into_iter().filter(|_| stage == Stage::Recalled) {
         let &Withdrawn { id, proof, .. } = host.custody()?.0.withdrawn.get(idx)?;
         host.on_recall_round(id?, dst, proof.reference);

@@ -41,12 +41,6 @@ impl Custody<'_> {
         }
     }
 
-    /// Whether other nodes' envelopes wait here for `dst`.
-    pub(crate) fn holds_for(&self, dst: Handle) -> bool {
-        self.places
-            .any(|place| place.dst == dst && place.is_holder())
-    }
-
     /// Plans a turn for the recipients that seem to be back. Their homes get the first try. Spec CUS-7.
     pub(crate) fn on_sighted(&mut self, cx: &Context<'_>, which: impl Fn(Handle) -> bool) {
         let at = cx.now.plus(AGAIN.times(3));

@@ -5,7 +5,7 @@ use super::routed::route_proofs;
 use super::{ASKED, Custody, Reach};
 use crate::bounded::Idx;
 use crate::context::Context;
-use crate::egress::{CustodyJob, LinkRef, Queue};
+use crate::egress::{CustodyJob, Queue};
 use crate::open::uplink;
 use crate::routing;
 use crate::time::Span;
@@ -69,22 +69,6 @@ impl Custody<'_> {
             if self.place(place).is_some_and(|place| place.has_news()) {
                 self.tell_soon(cx, reach, place);
             }
-        }
-    }
-
-    /// Adds a node that a lookup found to the place's round, and gives it the latest proofs. Spec BRG-7.
-    pub(crate) fn ask_also(&mut self, cx: &mut Context<'_>, place: Handle, at: LinkRef) {
-        let latest = core::iter::successors(self.proofs.newest(), |idx| self.proofs.before(*idx));
-        let proofs = latest.filter_map(|idx| self.proofs.get(idx));
-        for proof in proofs.filter(|proof| proof.place == place).take(TOLD) {
-            self.give_proof(cx, at, proof.reference);
-        }
-        if let Some((entry, link)) = self.place(place).zip(cx.out.link(at))
-            && link.handle != entry.dst
-            && !entry.asked.contains(&link.handle)
-            && entry.asked.push(link.handle).is_ok()
-        {
-            cx.out.push(at, Queue::Bulk, CustodyJob::Check(place));
         }
     }
 

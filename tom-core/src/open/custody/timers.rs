@@ -11,7 +11,7 @@ use crate::bounded::Idx;
 use crate::config::MAX_LIFE;
 use crate::context::{Context, WORK};
 use crate::egress::{HAS_SPARE_LINKS, LinkRef};
-use crate::open::ring::{self, Aim};
+use crate::open::ring::Aim;
 use crate::open::uplink;
 use crate::policy::backoff;
 use crate::time::Span;
@@ -107,15 +107,6 @@ fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
         .filter(|it| it.routes());
     let its_gateway = its_gateway.map(|link| link.handle);
     custody.ask_holders(cx, routing, &mut reach, name, its_gateway);
-    // Spec BRG-7, BRG-8.
-    let ring = reach.ring()?;
-    let for_old_node = holds && ring.peers.is_old_node(dst);
-    if (sends || news) && ring.peers.is_among_old_nodes() {
-        host.look_up_among_old_nodes(name, 0);
-    }
-    if for_old_node {
-        ring::find_shortcut(host, dst, 2);
-    }
     Some(())
 }
 

@@ -2,7 +2,6 @@
 
 use super::exchange::{ask_to_be_dialled, learn, on_meet, on_peers};
 use super::links::{link_down, link_up, tidy};
-use super::old_nodes::{advance_lookups, on_found};
 use super::publish::{publish, sign};
 use super::requests::{on_reply, on_route};
 use super::{Overlay, Store};
@@ -14,7 +13,6 @@ use crate::egress::{Link, LinkRef, LocalJob, Prepared};
 use crate::entropy::Drbg;
 use crate::error::{DropReason, Refusal};
 use crate::identity::{Keys, PublicKey};
-use crate::open::compat_0_1::visit_old_holders;
 use crate::open::neighbours::may_request;
 use crate::open::peers::SETTLE;
 use crate::open::ring::{self, Requester, RouteHead, Via, note_change, point, send_relay_probes};
@@ -54,11 +52,8 @@ pub(crate) trait Host<'a>: ring::Host<'a> {
     fn leaf_set_changed(&mut self);
     /// A frame that came along the ring is not the overlay's own.
     fn mail(&mut self, via: Via, frame: &[u8]) -> Step;
-    fn holds_mail_for(&mut self, dst: Handle) -> bool;
     /// The nodes that this node's guests have named as their own guests.
     fn behind_guests(&mut self) -> alloc::vec::Vec<Handle>;
-    /// A lookup has ended at this link's peer. Its target may be a place of custody.
-    fn holder_found(&mut self, place: Handle, at: LinkRef);
     /// It is time to ask holders for news of this node's messages.
     fn collect(&mut self);
     /// It is time to forget what has expired.
@@ -86,6 +81,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     const FRAMES: &'static [u8] = &[
         OpenFrameType::Peers.code(),
         OpenFrameType::Meet.code(),
+        OpenFrameType::Find.code(),
         OpenFrameType::Found.code(),
         OpenFrameType::Keep.code(),
         RingFrameType::Route.code(),
@@ -114,19 +110,15 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
         }
         let frame = OpenFrame::parse(ftype, body)?;
         let (_, cx, _) = host.ring().ok_or(DropReason::UnknownFrame)?;
-        if !matches!(frame, OpenFrame::Found { .. }) {
-            may_request(cx, at)?;
-        }
+        may_request(cx, at)?;
         match frame {
             OpenFrame::Peers { wanted, beats } => on_peers(host, at, wanted, beats),
             OpenFrame::Meet { by, beat } => on_meet(host, at, by, &beat),
-            OpenFrame::Found {
-                nonce,
-                beats,
-                contacts,
-            } => on_found(host, at, nonce, beats, contacts),
             OpenFrame::Keep(beat) => Ok(learn(host, at, &beat).map(|_| None)?),
-            OpenFrame::Neighbour(_) | OpenFrame::Find { .. } => UNKNOWN_FRAME,
+            // These two travel only inside ROUTE and REPLY. Spec OVL-19.
+            OpenFrame::Find { .. } => Err(DropReason::WrongLink.into()),
+            OpenFrame::Found { .. } => Err(DropReason::ReachUnknown.into()),
+            OpenFrame::Neighbour(_) => UNKNOWN_FRAME,
         }
     }
 
@@ -161,7 +153,6 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
             return Some(Err(Refusal::Backpressure.into()));
         }
         upkeep.finds.start(&mut ring, cx, handle, 0);
-        host.look_up_among_old_nodes(handle, 0);
         Some(Ok(None))
     }
 
@@ -173,7 +164,6 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
             match ring.tasks.take_due(cx.now) {
                 Some(PeriodicTask::Review) => review(host),
                 Some(PeriodicTask::Watch) => ring::watch(host),
-                Some(PeriodicTask::LookUp) => advance_lookups(host),
                 Some(PeriodicTask::Meet) => ask_to_be_dialled(&mut ring, cx),
                 Some(PeriodicTask::Sign) => sign(host),
                 Some(PeriodicTask::Publish) => publish(host),
@@ -183,7 +173,6 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
                         ring.tasks
                             .schedule(PeriodicTask::Collect, cx.now.plus(COLLECT_AGAIN));
                     }
-                    visit_old_holders(host);
                     host.collect();
                 }
                 None => break,

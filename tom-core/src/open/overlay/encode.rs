@@ -3,7 +3,6 @@
 use super::Overlay;
 use crate::context::Context;
 use crate::egress::{Encoded, FRAME_FLOOR, LinkRef, OverlayJob};
-use crate::open::compat_0_1::found_frame;
 use crate::open::ring::encode_links;
 use crate::wire::open::OpenFrame;
 
@@ -45,7 +44,6 @@ impl Overlay<'_> {
                 return ring.neighbours.encode_queued(&mut cx.out, serial, space);
             }
             OverlayJob::Neighbour(what) => OpenFrame::neighbour(space, what),
-            OverlayJob::Find { nonce, handle } => OpenFrame::find(space, nonce, handle),
             OverlayJob::Keep(who) => {
                 let Some(peer_record) = ring.peers.peer_record_of(cx.me, who) else {
                     return Encoded::Gone;
@@ -58,13 +56,8 @@ impl Overlay<'_> {
                 };
                 OpenFrame::meet(space, by, peer_record)
             }
-            OverlayJob::Peers { .. } | OverlayJob::Found { .. } if !roomy => {
-                return Encoded::NoRoom;
-            }
+            OverlayJob::Peers { .. } if !roomy => return Encoded::NoRoom,
             OverlayJob::Peers { wanted, salt } => ring.peers.peers_frame(to, wanted, salt, space),
-            OverlayJob::Found { nonce, handle } => {
-                found_frame(&ring.peers, cx, to, nonce, handle, space)
-            }
         };
         made.map_or(Encoded::NoRoom, Encoded::Done)
     }

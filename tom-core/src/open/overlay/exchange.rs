@@ -2,7 +2,6 @@
 
 use super::Host;
 use super::links::announce_if_serving;
-use super::old_nodes::on_old_peer_record;
 use crate::api::Role;
 use crate::context::{Context, Step};
 use crate::egress::{Link, LinkRef, OverlayJob};
@@ -54,9 +53,6 @@ pub(crate) fn learn<'a, H: Host<'a>>(
             ring.tasks.schedule(PeriodicTask::Sign, now.plus(SETTLE));
         }
         host.learnt(handle, peer_record);
-        if newer && !peer_record.routes {
-            on_old_peer_record(host, handle, from);
-        }
     }
     Ok(learnt)
 }

@@ -19,10 +19,9 @@ pub(super) fn link_up<'a>(host: &mut impl Host<'a>, at: LinkRef) -> Option<()> {
     let link = cx.out.link(at)?;
     let (peer, handle) = (link.peer, link.handle);
     let introduced = host.is_introduced(&peer);
-    let (mut overlay, cx, _) = host.overlay()?;
-    note_link(&mut overlay.ring, cx, at, introduced);
-    if let Some(dial) = overlay.ring.peers.forget_dial(handle) {
-        overlay.compat.ask_dialled(cx, at, handle);
+    let (mut ring, cx, _) = host.ring()?;
+    note_link(&mut ring, cx, at, introduced);
+    if let Some(dial) = ring.peers.forget_dial(handle) {
         for dst in dial.reach.into_iter().filter(|dst| *dst != handle) {
             host.route_found(dst, at);
         }
@@ -188,7 +187,7 @@ fn welcome(upkeep: &ring::Upkeep, ring: &mut ring::Ring<'_>, cx: &mut Context<'_
             ring.ask_near(cx, own, Some(at), ring::Requester::Near);
         }
     }
-    if by_driver && !ring.neighbours.is_empty() && (!routes || ring.peers.knows_few()) {
+    if by_driver && !ring.neighbours.is_empty() && ring.peers.knows_few() {
         ring.send_peers(cx, at, true);
     }
     if ring.peers.state.meets_sent == 0 {

@@ -1,13 +1,12 @@
-//! The overlay: where `peers`, `neighbours`, `ring`, `audits` and `compat_0_1` meet. Spec: overlay.
+//! The overlay: where `peers`, `neighbours`, `ring` and `audits` meet. Spec: overlay.
 //!
-//! These five are switched on together, and share one schedule and one random stream. This folder has no tables of
+//! These four are switched on together, and share one schedule and one random stream. This folder has no tables of
 //! its own. It runs their tasks, and answers the frames that involve more than the ring and what lies below it.
 
 mod concern;
 mod encode;
 mod exchange;
 mod links;
-mod old_nodes;
 mod publish;
 mod requests;
 
@@ -20,7 +19,7 @@ use crate::config::{NetworkSettings, Settings};
 use crate::entropy::Drbg;
 use crate::open::maker::Maker;
 use crate::open::tasks::{PeriodicTask, Schedule};
-use crate::open::{audits, compat_0_1, neighbours, peers, ring};
+use crate::open::{audits, neighbours, peers, ring};
 use crate::report::TableUsage;
 use crate::time::{Instant, Span};
 
@@ -64,7 +63,6 @@ pub struct NetworkStatus {
 pub(crate) struct Store {
     peers: peers::Store,
     neighbours: neighbours::Store,
-    compat: compat_0_1::Store,
     ring: ring::Store,
     upkeep: ring::Upkeep,
     audits: audits::Store,
@@ -76,7 +74,6 @@ pub(crate) struct Store {
 pub(crate) struct Overlay<'a> {
     pub(crate) ring: ring::Ring<'a>,
     pub(crate) upkeep: &'a mut ring::Upkeep,
-    pub(crate) compat: compat_0_1::Lookups<'a>,
     audits: &'a mut audits::Store,
 }
 
@@ -86,12 +83,12 @@ impl Store {
         let (rules, mut tasks) = (settings.open?, Schedule::default());
         // Until there is a link, only tidying is scheduled.
         tasks.schedule(PeriodicTask::Tidy, now.plus(Span::from_secs(10)));
+        // The seeds that reproduce known faults depend on how much is drawn before the ring's secret.
+        let _skipped = [make.rng.next_u64(), make.rng.next_u64()];
         Some(Self {
             peers: peers::Store::new(rules.peers, &mut make, now),
             neighbours: neighbours::Store::new(&mut make),
-            compat: compat_0_1::Store::new(&mut make),
             ring: ring::Store::new(&mut make),
-            // Recorded runs expect the ring to draw its secret after the seeds of all tables.
             upkeep: ring::Upkeep::new(make.rng.next_u64()),
             audits: audits::Store::default(),
             tasks,
@@ -111,7 +108,6 @@ impl Store {
         Overlay {
             ring: self.ring.view(peers, neighbours, tasks, rng, &self.rules),
             upkeep: &mut self.upkeep,
-            compat: self.compat.view(),
             audits: &mut self.audits,
         }
     }
@@ -119,7 +115,6 @@ impl Store {
     pub(crate) fn give_back(&mut self) {
         self.peers.give_back();
         self.neighbours.give_back();
-        self.compat.give_back();
         self.ring.give_back();
     }
 }
@@ -135,7 +130,7 @@ impl Overlay<'_> {
             was_reached_here: ring.peers.state.was_reached_here,
             size: ring.state.place.size,
             size_error: if ring.is_small() { 100 } else { 58 },
-            look_ups: self.upkeep.finds.unanswered() + self.compat.lookups.len(),
+            look_ups: self.upkeep.finds.unanswered(),
             position: ring.position(),
             homes: ring.sight().homes().len() as u32,
             subnets: self.upkeep.subnets.joined(ring),

@@ -20,17 +20,12 @@ pub(super) fn publish<'a>(host: &mut impl Host<'a>) {
     let Some((mut ring, cx, _)) = host.ring() else {
         return;
     };
-    let (now, me) = (cx.now, cx.me);
+    let now = cx.now;
     let wait = ring.jitter(ring.rules.epoch);
     ring.tasks.schedule(PeriodicTask::Publish, now.plus(wait));
     ring.peers.state.published_at = Some(now);
-    ring.place_peer_record(cx, me);
-    if ring.peers.is_among_old_nodes() {
-        host.look_up_among_old_nodes(me, 0);
-    }
-    if let Some((mut ring, cx, _)) = host.ring()
-        && now.since(ring.peers.state.refreshed_at).times(2) >= ring.rules.epoch
-    {
+    ring.place_peer_record(cx);
+    if now.since(ring.peers.state.refreshed_at).times(2) >= ring.rules.epoch {
         ring.peers.state.refreshed_at = now;
         tell_all_neighbours(&ring, cx);
         ring.shuffle(cx);

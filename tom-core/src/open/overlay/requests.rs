@@ -5,7 +5,7 @@ use super::exchange::{learn, learn_all};
 use crate::api::{Event, Role};
 use crate::config::CARRIED_BY_ALL;
 use crate::context::{Context, Step};
-use crate::egress::{LinkRef, OverlayJob};
+use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::open::audits::audit_type;
 use crate::open::neighbours::may_send_mail;
@@ -144,11 +144,6 @@ pub(super) fn on_reply<'a>(
             }
             dial_towards(host, dst, relays);
             learnt?;
-        }
-        Requester::Bridge(asker, nonce, handle) => {
-            cx.out
-                .push_control(asker, OverlayJob::Found { nonce, handle });
-            learn_found(host, at, ftype, body)?;
         }
         Requester::Mail | Requester::Guest => {
             return host.mail(Via::Reply(at, Handle(head.point.to_be_bytes())), frame);

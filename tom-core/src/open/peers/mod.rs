@@ -14,7 +14,7 @@ pub(crate) use dials::{DIAL_LIFE, PackedAddresses, pack, short_list};
 pub(crate) use own::{Relay, SETTLE, own_addresses};
 pub(crate) use restart::Outlook;
 pub use table::PeerInfo;
-pub(crate) use table::{FEW, TRY_AGAIN, distance, scatter};
+pub(crate) use table::{FEW, TRY_AGAIN, scatter};
 
 use crate::config::NetworkSettings;
 use crate::error::TableName;

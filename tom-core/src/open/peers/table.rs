@@ -44,7 +44,6 @@ pub(crate) struct Peer {
     /// When the peer record was signed, in Unix seconds.
     pub(crate) time: u32,
     pub(crate) serves: bool,
-    pub(crate) routes: bool,
     /// When a dial last failed.
     pub(crate) failed: Option<Instant>,
     /// Until then no further move of it is passed on. Spec OVL-44.
@@ -83,7 +82,7 @@ impl Peer {
 }
 
 /// The XOR distance between two handles. Spec OVL-16.
-pub(crate) const fn distance(a: Handle, b: Handle) -> u64 {
+pub(super) const fn distance(a: Handle, b: Handle) -> u64 {
     u64::from_be_bytes(a.0) ^ u64::from_be_bytes(b.0)
 }
 
@@ -151,7 +150,6 @@ impl Peers<'_> {
             peer.time = peer_record.head.time;
             peer.serves = peer_record.head.serves;
             peer.failed = None;
-            peer.routes = peer_record.routes;
             peer.block = block(peer_record.addresses.into_iter().flatten());
             peer.peer_record.clear();
             let _bounded = peer.peer_record.extend_from_slice(peer_record.as_bytes());
@@ -170,7 +168,6 @@ impl Peers<'_> {
             serves: peer_record.head.serves,
             failed: None,
             next_move_at: Instant::ZERO,
-            routes: peer_record.routes,
             block,
             peer_record: peer_record.as_bytes().try_into().unwrap_or_default(),
         };
@@ -286,16 +283,6 @@ impl Peers<'_> {
 
     pub(crate) fn knows_few(&self) -> bool {
         self.table.len() < FEW
-    }
-
-    /// Whether a node's peer record says that it knows no ring.
-    pub(crate) fn is_old_node(&self, handle: Handle) -> bool {
-        self.get(handle).is_some_and(|peer| !peer.routes)
-    }
-
-    /// Whether old nodes are so common that the ring may not hear of one. Spec BRG-4.
-    pub(crate) fn is_among_old_nodes(&self) -> bool {
-        self.values().filter(|peer| !peer.routes).count() * 3 > self.table.len() as usize
     }
 
     pub(crate) fn can_hold_mail(&self, handle: Handle) -> bool {

@@ -1,5 +1,6 @@
 use std::vec::Vec;
 
+use super::table::distance;
 use super::*;
 use crate::error::DropReason;
 use crate::identity::{Keys, SoftKeys};

@@ -22,7 +22,7 @@ pub(super) fn on_neighbour<'a>(host: &mut impl Host<'a>, at: LinkRef, what: Atta
             let urgent = what == Attachment::Need;
             if !active && !make_room_for(upkeep, &mut ring, cx, at, urgent) {
                 say(cx, at, Attachment::No);
-                if !routes || urgent && is_first_referral(cx, at) {
+                if urgent && is_first_referral(cx, at) {
                     ring.send_peers(cx, at, false);
                 }
                 return Ok(None);
@@ -37,7 +37,7 @@ pub(super) fn on_neighbour<'a>(host: &mut impl Host<'a>, at: LinkRef, what: Atta
         Attachment::Yes if active => return Ok(None),
         Attachment::Yes if asked && make_room_for(upkeep, &mut ring, cx, at, true) => {
             ring.activate(cx, at);
-            if !routes || ring.peers.knows_few() {
+            if ring.peers.knows_few() {
                 ring.send_peers(cx, at, true);
             }
         }
@@ -49,12 +49,7 @@ pub(super) fn on_neighbour<'a>(host: &mut impl Host<'a>, at: LinkRef, what: Atta
             ring.refused(cx, at);
         }
         Attachment::No => {}
-        Attachment::Bye => {
-            ring.deactivate(cx, at);
-            if !routes {
-                ring.refused(cx, at);
-            }
-        }
+        Attachment::Bye => ring.deactivate(cx, at),
     }
     note_change(host);
     Ok(None)

@@ -145,15 +145,12 @@ impl Ring<'_> {
 
     pub(super) fn deactivate(&mut self, cx: &mut Context<'_>, at: LinkRef) {
         if let Some(link) = cx.out.link_mut(at).filter(|link| link.is_active()) {
-            let routes = link.routes();
             let state = &mut link.open.neighbours;
             state.active = false;
             state.released = true;
             state.since = cx.now;
             // What it carried for the ring is no reason to keep it. Spec OVL-15.
-            if routes {
-                state.used = None;
-            }
+            state.used = None;
         }
         self.forget_neighbour(cx, at.id);
     }

@@ -36,8 +36,6 @@ pub(crate) trait Host<'a>: Node<'a> {
     /// Sends an empty message over a link, and returns the proof that it is to bring.
     fn send_relay_probe(&mut self, at: LinkRef, to: &PublicKey) -> Option<Proof>;
     fn close_link(&mut self, id: LinkId);
-    /// Asks nodes of release 0.1 about a handle or a place, and dials so many of the relays that they name.
-    fn look_up_among_old_nodes(&mut self, target: Handle, relays: u8);
 }
 
 impl<'a, H: Host<'a>> Inputs<H> for Store {

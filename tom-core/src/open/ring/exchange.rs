@@ -80,30 +80,31 @@ impl Ring<'_> {
         &mut self,
         cx: &mut Context<'_>,
         handle: Handle,
-        origin: Requester,
+        relays: u8,
         avoid: Option<LinkId>,
     ) -> Option<LinkId> {
         let mut frame = [0; 15];
         OpenFrame::find(&mut frame, 0, handle).ok()?;
         let aim = Aim {
             avoid,
-            anywhere: origin == Requester::Find(handle, 0),
+            anywhere: relays == 0,
             ..Aim::at_node(handle, 0)
         };
         let to = self.sight().first_hop(cx, aim)?;
+        let origin = Requester::Find(handle, relays);
         self.request_over(cx, to, aim.target, origin, &frame)
             .then_some(to.id)
     }
 
-    /// Sends a peer record to the member nearest to its handle. Spec OVL-21, BRG-1.
-    pub(crate) fn place_peer_record(&mut self, cx: &mut Context<'_>, handle: Handle) {
+    /// Sends this node's peer record to the member nearest to its handle. Spec OVL-21.
+    pub(crate) fn place_peer_record(&mut self, cx: &mut Context<'_>) {
         let mut frame = [0; FRAME_HEAD_LEN + MAX_BEAT];
         let len = self
             .peers
-            .peer_record_of(cx.me, handle)
+            .peer_record_of(cx.me, cx.me)
             .and_then(|peer_record| OpenFrame::keep(&mut frame, peer_record).ok());
         if let Some(frame) = len.and_then(|len| frame.get(..len)) {
-            self.request(cx, Aim::at(point(handle), 0), Requester::Notice, frame);
+            self.request(cx, Aim::at(point(cx.me), 0), Requester::Notice, frame);
         }
     }
 

@@ -19,8 +19,6 @@ pub(crate) enum Requester {
     Long(u8),
     /// This node, which wants a peer record and will dial so many of its relays.
     Find(Handle, u8),
-    /// A node of release 0.1, which sent FIND with this nonce and handle.
-    Bridge(LinkRef, u32, Handle),
     /// The application, which wants to hear of members under this tag.
     Members(u32),
     /// Custody.
@@ -38,7 +36,7 @@ pub(crate) enum Requester {
 impl Requester {
     pub(super) const fn link(self) -> Option<LinkRef> {
         match self {
-            Self::Link(at) | Self::Bridge(at, ..) => Some(at),
+            Self::Link(at) => Some(at),
             Self::Near
             | Self::Long(_)
             | Self::Find(..)

@@ -1,7 +1,7 @@
 //! The next hop of an envelope. Spec: ring, "Messages".
 
 use super::silence::is_silent;
-use super::{Aim, Host, dial_towards, find_shortcut};
+use super::{Aim, Host, find_shortcut};
 use crate::context::{Arrival, Context};
 use crate::egress::{Link, LinkRef};
 use crate::routing::{self, Asker, RouteHint, RouteQuery};
@@ -39,8 +39,9 @@ pub(crate) fn route_copy<'a>(
 ) -> Option<RouteHint> {
     // A node outside the open network cannot look by itself.
     let from = host.context().out.link(arrival.link);
-    let sought = from.is_some_and(|link| link.greeted && !link.takes_part())
-        && seek_beside_ring(host, query);
+    if from.is_some_and(|link| link.greeted && !link.takes_part()) {
+        seek_beside_ring(host, query);
+    }
     let hops = arrival.head.hop - 1;
     if let Some(to) = choose_hop(host, arrival.reference, query, hops, None) {
         return Some(RouteHint::Over(to));
@@ -49,12 +50,7 @@ pub(crate) fn route_copy<'a>(
     if routing.linked_to(cx, query.dst).is_some() {
         return None;
     }
-    let waits = ring.sight().is_enclosed() || sought && ring.peers.is_among_old_nodes();
-    if ring.peers.is_old_node(query.dst) {
-        // Spec BRG-3.
-        dial_towards(host, query.dst, 2);
-    }
-    let (_, cx, routing) = host.ring()?;
+    let waits = ring.sight().is_enclosed();
     (waits && !routing.reaches(cx, query.dst)).then_some(RouteHint::Hold)
 }
 
@@ -95,25 +91,25 @@ fn detour(cx: &Context<'_>, chosen: LinkRef, query: RouteQuery) -> Option<LinkRe
 }
 
 /// Looks for other ways if the ring has failed, or may not know the destination. Spec OVL-22.
-fn seek_beside_ring<'a>(host: &mut impl Host<'a>, query: RouteQuery) -> bool {
+fn seek_beside_ring<'a>(host: &mut impl Host<'a>, query: RouteQuery) {
     let Some((ring, cx, routing)) = host.ring() else {
-        return false;
+        return;
     };
     // The choice of a hop looks this route up several times.
     #[cfg(feature = "heap")]
     routing.routes.set_hint(&query.dst.0);
     if routing.reaches(cx, query.dst) {
-        return false;
+        return;
     }
-    let peer = ring.peers.get(query.dst);
-    let old = peer.map_or_else(|| ring.peers.is_among_old_nodes(), |peer| !peer.routes);
     let relays_outside = |link: &Link| link.greeted && link.relays && !link.takes_part();
     if query.attempt == 1 && !ring.is_small() && cx.out.links.any(relays_outside) {
         // The destination may be behind a relay that is outside the open network.
         let until = cx.now.plus(cx.config.ask_wait);
         routing.probe(&mut cx.out, cx.now, query.dst, Asker::Here, 2, until);
     }
-    (old || query.attempt >= SHORTCUT_FROM) && find_shortcut(host, query.dst, 2)
+    if query.attempt >= SHORTCUT_FROM {
+        find_shortcut(host, query.dst, 2);
+    }
 }
 
 /// A direct link, a route that has not failed, `preferred`, or the ring's choice, in that order.

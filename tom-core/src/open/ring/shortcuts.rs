@@ -9,27 +9,20 @@ use crate::open::peers::{PackedAddresses, pack};
 use crate::wire::Handle;
 use crate::wire::open::MAX_RELAYS;
 
-/// Looks for a shortcut over so many of the destination's relays, unless that was just tried. Returns whether
-/// it did. Spec OVL-22.
-pub(crate) fn find_shortcut<'a>(host: &mut impl Host<'a>, dst: Handle, relays: u8) -> bool {
+/// Looks for a shortcut over so many of the destination's relays, unless that was just tried. Spec OVL-22.
+pub(crate) fn find_shortcut<'a>(host: &mut impl Host<'a>, dst: Handle, relays: u8) {
     let Some((upkeep, (mut ring, cx, routing))) = host.upkeep() else {
-        return false;
+        return;
     };
     if cx.out.links.is_empty()
         || routing.well_linked_to(cx, dst).is_some()
         || !ring.peers.begin_search(dst, cx.now)
     {
-        return false;
+        return;
     }
-    let asked = upkeep.finds.start(&mut ring, cx, dst, relays);
-    let old = ring.peers.is_old_node(dst);
-    if old || ring.peers.is_among_old_nodes() || ring.peers.get(dst).is_none() {
-        host.look_up_among_old_nodes(dst, relays);
-    }
-    if !asked || old {
+    if !upkeep.finds.start(&mut ring, cx, dst, relays) {
         dial_towards(host, dst, relays);
     }
-    true
 }
 
 /// Dials a destination, or `most` of the relays in its peer record. With 0 it does nothing. Spec OVL-23.

@@ -88,7 +88,7 @@ pub struct Beat<'a> {
     pub prekey: Option<Prekey>,
     /// Neighbours that relay to the owner, at most [`MAX_RELAYS`].
     pub relays: Option<Contacts<'a>>,
-    /// Whether the owner routes over the ring. Nodes of release 0.1 do not.
+    /// Whether it has the field ROUTES. Spec RNG-1.
     pub routes: bool,
 }
 

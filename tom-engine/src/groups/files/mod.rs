@@ -33,7 +33,7 @@ const MAX_UNDER_WAY: usize = 16;
 /// A transfer that has not moved for this long has stalled.
 const STALLED_AFTER: Span = Span::from_secs(30);
 
-/// The frames that ask for a file. TRY leaves a busy member alone.
+/// The frames that ask for a file. FETCH follows a TRY that has no answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Ask {
     Try,

@@ -17,10 +17,8 @@ const HASHED_BYTES_PER_SECOND: u64 = 50_000_000;
 const PAUSE_DIVISOR: u64 = 16;
 const MIN_PAUSE: Span = Span::from_secs(1);
 const MAX_PAUSE: Span = Span::from_secs(60);
-/// Once all members are ruled out it goes on for this long, since earlier releases hash and are busy in silence.
-const LAST_WAIT: Span = Span::from_secs(60);
-/// It waits only this long once the author has lost the file, since then the user is most likely waiting in vain.
-const LAST_WAIT_WITHOUT_AUTHOR: Span = Span::from_secs(20);
+/// Once all members are ruled out it goes on for this long, since frames may have been lost.
+const LAST_WAIT: Span = Span::from_secs(20);
 /// A member that always says BUSY can keep the user waiting for this long, and for the time of a very slow transfer.
 const BUSY_WAIT: Span = Span::from_secs(3_600);
 const SLOW_BYTES_PER_SECOND: u64 = 10_000;
@@ -113,16 +111,14 @@ impl Search {
             }
             return Ok(());
         }
-        let (wait, why) = if sources.has_author_lost_it() {
-            let why = "its author has moved or changed it, and no member that has it unchanged is online; ask the \
-                       author to post it again";
-            (LAST_WAIT_WITHOUT_AUTHOR, why)
+        let why = if sources.has_author_lost_it() {
+            "its author has moved or changed it, and no member that has it unchanged is online; ask the author to \
+             post it again"
         } else {
-            let why = "no member that has it unchanged is online; try again later";
-            (LAST_WAIT, why)
+            "no member that has it unchanged is online; try again later"
         };
         let since = *self.ruled_out_since.get_or_insert(now);
-        if sources.do_all_lack_it() || now.since(since) >= wait {
+        if sources.do_all_lack_it() || now.since(since) >= LAST_WAIT {
             return Err(why);
         }
         Ok(())

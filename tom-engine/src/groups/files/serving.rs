@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
-use super::{Ask, STALLED_AFTER};
+use super::STALLED_AFTER;
 use crate::api::{Hex, TransferState as State};
 use crate::context::Context;
 use crate::files::Transfers;
@@ -96,17 +96,10 @@ impl Serving {
         &mut self,
         cx: &mut dyn Context,
         transfers: &mut Transfers,
-        group: &mut Group,
+        group: &Group,
         member: PublicKey,
         post: ShortId,
-        ask: Ask,
     ) {
-        let Some(peer) = group.peers.get_mut(&member) else {
-            return;
-        };
-        // It also sends FETCH if BUSY is late, which is likely on a busy uplink.
-        peer.knows_try |= ask == Ask::Try;
-        let can_wait = peer.knows_try;
         let held = group.posts.all.get(&post);
         let held = held.filter(|held| held.is_addressed_to(&member));
         let Some(contents) = held.and_then(Held::contents) else {
@@ -127,7 +120,7 @@ impl Serving {
             let served = self.served.remove(place);
             self.served.push(served);
             Frame::Soon(post)
-        } else if can_wait && !self.admits(cx.now(), &member) {
+        } else if !self.admits(cx.now(), &member) {
             Frame::Busy(post)
         } else if self.make_room(transfers, &member)
             && let Ok(transfer) = transfers.offer_posted(cx, member, path, contents)
@@ -160,7 +153,7 @@ impl Serving {
         }
     }
 
-    /// Decides on a member that can wait. A stalled transfer does not count, since its member may have gone.
+    /// Whether the uplink has room. A stalled transfer does not count, since its member may have gone.
     fn admits(&mut self, now: Instant, member: &PublicKey) -> bool {
         let is_moving = |served: &&Served| now.since(served.moved) < STALLED_AFTER;
         let moving = self.served.iter().filter(is_moving);

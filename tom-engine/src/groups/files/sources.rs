@@ -32,7 +32,7 @@ struct Source {
     /// It runs on a battery, and is not the author.
     is_spared: bool,
     finding: Finding,
-    /// Its last TRY has no answer, so it may run a release that knows only FETCH.
+    /// Its last TRY has no answer, so it gets FETCH before it is ruled out.
     has_open_try: bool,
     /// It has been found away or without the file, since any member was last found to have it.
     is_ruled_out: bool,

@@ -46,7 +46,7 @@ fn a_source_that_stays_busy_is_asked_ever_less_and_never_called_offline() {
 }
 
 #[test]
-fn every_silent_member_gets_the_frame_of_earlier_releases_before_a_search_ends() {
+fn every_silent_member_gets_fetch_before_a_search_ends() {
     let mut fetched_from = std::collections::BTreeSet::new();
     let (_, why) = search_among(50, |member, ask| {
         if ask == Ask::Fetch {

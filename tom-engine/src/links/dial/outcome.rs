@@ -72,7 +72,7 @@ impl<K: Keys> Network<K> {
         // Beside a transport, that one's failure ends the dial.
         if self.dialer.transport.is_none() {
             let reason = "no answer over Noise; the node is down, the address is stale, UDP is blocked on the way, \
-                          or the node accepts only QUIC, as releases before 0.3 do by default";
+                          or the node accepts only QUIC";
             self.dial_failed(base, peer, Some(reason.into()));
         }
     }

@@ -139,7 +139,6 @@ fn members_that_go_away_while_they_fetch_stop_no_other() {
             .count()
     };
     for member in 11..15 {
-        // As earlier releases ask, so that they take all eight places.
         for post in &posts {
             party.forge(member, 10, &Frame::Fetch(*post.0.first_chunk().unwrap()));
         }
@@ -151,6 +150,8 @@ fn members_that_go_away_while_they_fetch_stop_no_other() {
         }
         net.run_until(30, |net| count_moving(net) == moving);
         net.stop(member);
+        // Stalled transfers leave room for further ones, until all eight places are taken.
+        net.run(35);
     }
     party.net.run(130);
     party.net.ok(15, fetch(15, &posts[0]));

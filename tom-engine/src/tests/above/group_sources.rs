@@ -91,7 +91,7 @@ fn a_member_waits_while_its_only_source_is_busy() {
 }
 
 #[test]
-fn a_busy_source_still_serves_a_member_that_knows_only_fetch() {
+fn a_busy_source_refuses_both_try_and_fetch() {
     let mut club = Club::new(15);
     for member in 11..14 {
         club.forge(member, AUTHOR, Frame::Try);
@@ -100,7 +100,7 @@ fn a_busy_source_still_serves_a_member_that_knows_only_fetch() {
     club.forge(13, AUTHOR, Frame::Fetch);
     club.forge(14, AUTHOR, Frame::Fetch);
     assert!(club.party.net.transfers(13).is_empty());
-    assert_eq!(club.party.net.transfers(14).len(), 1);
+    assert!(club.party.net.transfers(14).is_empty());
 }
 
 #[test]

@@ -89,7 +89,7 @@ class Requests:
 
         self.send(aim.to_bytes(8, "big"), Near(), answered, via, hop=hop)
 
-    def find(self, handle: bytes, then: Callable[[], None], repeats: int = FIND_REPEATS) -> None:
+    def find(self, handle: bytes, then: Callable[[], None]) -> None:
         """Learns a peer record (OVL-42). `then` runs after FOUND, or if the way ends here."""
         found = False
 
@@ -110,7 +110,7 @@ class Requests:
             if fault is not None:
                 raise fault
 
-        ask(repeats, None)
+        ask(FIND_REPEATS, None)
 
     # On the way
 

@@ -48,8 +48,7 @@ class Standing:
         return [near[pk] for pk in keys if pk in near]
 
     def lacks_home(self) -> bool:
-        lacks = len(self.linked(self.homes)) < self._wanted and not self._company.waiting.dials_nobody_else()
-        return lacks or self._company.bridge.lacks_home()
+        return len(self.linked(self.homes)) < self._wanted and not self._company.waiting.dials_nobody_else()
 
     def refused(self, pk: bytes, what: int) -> None:
         """RNG-13."""
@@ -88,7 +87,7 @@ class Standing:
         willing.sort(key=lambda k: k.pk not in self.homes)
         if len(self.leaves) < 2:
             homes += [k.pk for k in willing if k.pk not in homes]
-        homes = list(dict.fromkeys(homes[:most] + company.bridge.homes(willing)))
+        homes = list(dict.fromkeys(homes[:most]))
         if homes != self.homes:
             self.homes = homes
             company.own.changed(urgent=False)  # a review never asks for another at once

@@ -3,7 +3,6 @@
 use super::near::homes_wanted;
 use super::waiting::Waiting;
 use crate::context::Context;
-use crate::egress::Link;
 use crate::open::peers::scatter;
 use crate::open::ring::{Ring, point};
 use crate::policy::backoff;
@@ -78,7 +77,7 @@ impl Exploration {
         let near = &ring.state.near;
         let lacks_home =
             dials_can_help && near.homes.len().max(near.leaf_set.len()) < homes_wanted(ring);
-        let lacks_links = is_alone || lacks_home || lacks_old_neighbour(ring, cx);
+        let lacks_links = is_alone || lacks_home;
         let mends_ring = self.damage != Damage::None && (is_member || ring.is_small());
         let is_urgent = lacks_links || mends_ring;
         if !is_urgent && !is_member {
@@ -126,11 +125,6 @@ impl Exploration {
             1
         }
     }
-}
-
-fn lacks_old_neighbour(ring: &Ring<'_>, cx: &Context<'_>) -> bool {
-    let is_old = |link: &Link| link.is_active() && !link.routes();
-    ring.peers.is_among_old_nodes() && !cx.out.links.any(is_old)
 }
 
 /// Dials a random node that is not in sight, if `urgent` an untried one.

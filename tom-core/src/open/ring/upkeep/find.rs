@@ -2,7 +2,7 @@
 
 use crate::api::LinkId;
 use crate::context::Context;
-use crate::open::ring::{Requester, Ring};
+use crate::open::ring::Ring;
 use crate::time::{Instant, Span};
 use crate::wire::Handle;
 
@@ -35,7 +35,7 @@ impl Finds {
         handle: Handle,
         relays: u8,
     ) -> bool {
-        let Some(over) = ring.send_find(cx, handle, Requester::Find(handle, relays), None) else {
+        let Some(over) = ring.send_find(cx, handle, relays, None) else {
             return false;
         };
         let due = ring.review_in(cx, AGAIN);
@@ -69,8 +69,7 @@ impl Finds {
             if !ring.is_due_or_plan(cx, find.due) {
                 continue;
             }
-            let origin = Requester::Find(find.handle, find.relays);
-            if let Some(over) = ring.send_find(cx, find.handle, origin, Some(find.over)) {
+            if let Some(over) = ring.send_find(cx, find.handle, find.relays, Some(find.over)) {
                 find.over = over;
             }
             find.due = ring.review_in(cx, AGAIN);

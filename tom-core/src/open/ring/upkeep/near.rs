@@ -3,7 +3,6 @@
 use super::relay::RelaySearch;
 use super::waiting::Waiting;
 use crate::context::Context;
-use crate::egress::Link;
 use crate::open::peers::{SERVER, SETTLE};
 use crate::open::ring::near::{Four, NearLinks};
 use crate::open::ring::nearest::around;
@@ -114,12 +113,7 @@ impl NearSearch {
         }
         // While members are scarce, any relay is better than no home.
         if leaf_set.len() < HOMES {
-            adopt(ring, cx, &mut homes, homes_wanted(ring), |_| true);
-        }
-        // Nodes of release 0.1 know no ring, and reach this one only through their own kind.
-        if ring.peers.is_among_old_nodes() {
-            let wanted = homes.len() + HOMES;
-            adopt(ring, cx, &mut homes, wanted, |link| !link.routes());
+            adopt(ring, cx, &mut homes);
         }
         switch_to(ring, cx, routing, homes, leaf_set);
         self.check_position(ring, cx);
@@ -320,26 +314,16 @@ fn switch_to(
 }
 
 /// Fills `homes` up with forwarding nodes that are linked already. Spec RNG-7.
-fn adopt(
-    ring: &mut Ring<'_>,
-    cx: &mut Context<'_>,
-    homes: &mut Four<Handle>,
-    wanted: usize,
-    which: impl Fn(&Link) -> bool,
-) {
-    while homes.len() < wanted.min(4) {
+fn adopt(ring: &mut Ring<'_>, cx: &mut Context<'_>, homes: &mut Four<Handle>) {
+    while homes.len() < homes_wanted(ring) {
         let free = cx.out.links_where(|link| {
             link.takes_part()
                 && link.relays
                 && link.open.neighbours.may_ask(cx.now)
                 && !homes.contains(&link.handle)
-                && which(link)
         });
-        // An old seed has no room for all who join through it.
-        let Some((at, link)) = free.min_by_key(|(_, link)| {
-            let seed = !(link.open.peers.requested || link.routes());
-            (!link.dialed, seed, !link.is_active())
-        }) else {
+        let Some((at, link)) = free.min_by_key(|(_, link)| (!link.dialed, !link.is_active()))
+        else {
             return;
         };
         let _room = homes.push(link.handle);

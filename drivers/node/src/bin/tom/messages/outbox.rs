@@ -106,8 +106,7 @@ pub(crate) async fn recall(common: &Common, id: String) -> anyhow::Result<u8> {
         _ if is_delivered => "too late: its recipient has just proven that it has it".into(),
         None => "recalled: this node no longer sends it".into(),
         Some(0) if is_unverified => format!(
-            "recalled: its holders have deleted it, but one runs an older release and cannot say whether it has passed \
-             it on{MAY_HAVE_ARRIVED}"
+            "recalled: its holders have deleted it, but one cannot say whether it has passed it on{MAY_HAVE_ARRIVED}"
         ),
         Some(0) => format!("recalled: no node is known to keep it any more{MAY_HAVE_ARRIVED}"),
         Some(count) => format!(

@@ -251,9 +251,7 @@ fn describe(retired: &reply::Retirement, people: &Directory) -> String {
         );
     }
     for peer in &retired.untold {
-        let state = if retired.outdated.contains(peer) {
-            "runs release 0.6 or earlier: ask them to block that key, and to write to it no more"
-        } else if retired.declining.contains(peer) {
+        let state = if retired.declining.contains(peer) {
             "does not know that key, or has no room for the statement: send them its text"
         } else {
             "has not proven that they have heard"

@@ -56,9 +56,9 @@ pub(crate) struct AdminArgs {
     /// Hand the group over: they become its owner, and you an admin
     #[arg(long, conflicts_with = "remove")]
     owner: bool,
-    /// In a group that was handed over to you: even if members that run release 0.3 then get no more posts
-    #[arg(long)]
-    force: bool,
+    /// Has no effect
+    #[arg(long = "force", hide = true)]
+    _force: bool,
 }
 
 #[derive(Debug, Args)]
@@ -293,13 +293,8 @@ pub(super) async fn admin(common: &Common, args: AdminArgs) -> anyhow::Result<u8
     };
     let request = request::SetAdmin::new(group.id.clone(), who.address.into(), !args.remove)
         .undo(args.undo)
-        .owner(args.owner)
-        .force(args.force);
-    let answer = group
-        .node
-        .call_with_json(request)
-        .await
-        .map_err(|error| say::advise(error, Code::NeedsForce, ", with --force"))?;
+        .owner(args.owner);
+    let answer = group.node.call_with_json(request).await?;
     let role = if args.remove {
         "no admin"
     } else if args.owner {

@@ -25,8 +25,6 @@ use crate::shared::{Common, DONE, Join, NOT_PROVEN, WrongInput};
 
 /// The hexadecimal digits in a transfer's id.
 const ID_DIGITS: usize = 16;
-/// A sender of release 0.4 announces nothing, but offers the next of many paths within this time.
-const NEXT_OFFER: Duration = Duration::from_secs(1);
 /// An offer that is announced has this long to come.
 const ANNOUNCED_OFFER: Duration = Duration::from_secs(60);
 
@@ -213,7 +211,6 @@ impl Getter<'_> {
             }
             let wait = match watch.count() {
                 0 if announced > self.left_out.len() => ANNOUNCED_OFFER,
-                0 if self.tried.len() > 1 => NEXT_OFFER,
                 _ => Duration::ZERO,
             };
             let why = "waiting for more that the sender has announced";

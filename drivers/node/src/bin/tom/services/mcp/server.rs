@@ -125,10 +125,7 @@ impl Server {
             return Some((tool.run)(self, arguments).await);
         }
         let custom = self.custom().await;
-        // Release 0.3 has listed a tool with the dots of its service.
-        let (service, _) = custom
-            .iter()
-            .find(|(service, tool)| tool.name == name || without_owner(service) == name)?;
+        let (service, _) = custom.iter().find(|(_, tool)| tool.name == name)?;
         Some(calls::custom(&self.common, service, &arguments).await)
     }
 }
