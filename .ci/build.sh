@@ -1,12 +1,11 @@
-# Sourced by the gate and the packaging scripts: which compiler, where it builds, and the releases.
+# Sourced by the gate and the packaging scripts: which compiler, where it builds, and the previous release.
 
 TARGET=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 # Checks that run beside other builds use this folder, where they do not lock those out.
 CHECK=$TARGET/check
-# The commits of releases 0.1 to 0.6.
-RELEASES=(98f6eca 4d8f416b 10b29516 a5567549 b11cd38d 904abe6a)
-FIRST_RELEASE=${RELEASES[0]}
-PREVIOUS_RELEASE=${RELEASES[-1]}
+# The release whose programs and nodes must keep working, and its commit.
+PREVIOUS_VERSION=0.7
+PREVIOUS_RELEASE=e8ee99db
 # Lints, sizes and instruction counts depend on the compiler. A rust-toolchain.toml would make every user download this one.
 RUST=${TOM_RUST:-1.95.0}
 # With a fixed seed only a change can fail a step. `.ci/run release` draws a new one.
@@ -21,12 +20,22 @@ use_pinned_compiler() {
   export RUSTUP_TOOLCHAIN=$RUST
 }
 
-need_releases() {
-  local release
-  for release in "${RELEASES[@]}"; do
-    git cat-file -e "$release^{commit}" || fail "the release $release is not in this clone; run: git fetch --unshallow"
-  done
-}
+need_commit() { git cat-file -e "$1^{commit}" || fail "the commit $1 is not in this clone; run: git fetch --unshallow"; }
+
+# Prints the folder with the previous release's files, which are unpacked on first use.
+previous_source() (
+  local folder=$TARGET/release-source/$PREVIOUS_RELEASE
+  mkdir -p "${folder%/*}"
+  exec 9>"$folder.lock"
+  flock 9
+  if [ ! -d "$folder" ]; then
+    need_commit "$PREVIOUS_RELEASE"
+    rm -rf "$folder.part"
+    git archive --prefix "$PREVIOUS_RELEASE.part/" "$PREVIOUS_RELEASE" | tar -x -C "${folder%/*}" || exit
+    mv "$folder.part" "$folder"
+  fi
+  echo "$folder"
+)
 
 # build --bin NAME...: reuses what `cargo test --workspace` has built.
 # With `-p`, cargo would pick other features and compile many dependencies again.

@@ -148,28 +148,38 @@ need_llvm() {
   fi
 }
 
-# need_release COMMIT: makes $TOOLS/tom-COMMIT, the command of that release, from the git history. Needs build.sh and bare.sh.
+OLD_TOM=$TOOLS/tom-$PREVIOUS_RELEASE
+
+# Makes $OLD_TOM, the command of the previous release, from the git history. Needs build.sh and bare.sh.
 # That takes minutes, so a packed binary in ../shared/compat is used if there is one.
 need_release() (
-  local tom=$TOOLS/tom-$1 packed=../shared/compat/tom-$1.zst sources=$TARGET/releases/$1
-  if [ -x "$tom" ]; then return; fi
-  # All releases are compiled in one folder.
-  in_turn "$TOOLS/tom"
-  if [ -x "$tom" ]; then return; fi
+  local packed=../shared/compat/tom-$PREVIOUS_RELEASE.zst source
+  in_turn "$OLD_TOM"
+  if [ -x "$OLD_TOM" ]; then return; fi
   if [ -f "$packed" ]; then
     need_packages zstd zstd
-    zstd -dqf "$packed" -o "$tom.part"
+    zstd -dqf "$packed" -o "$OLD_TOM.part"
   else
-    need_releases
-    echo "compiling the release $1 into $tom" >&2
-    mkdir -p "$sources"
-    git archive "$1" | tar -xm -C "$sources"
+    echo "compiling the release $PREVIOUS_VERSION into $OLD_TOM" >&2
+    source=$(previous_source)
     CARGO_PROFILE_RELEASE_OPT_LEVEL=1 CARGO_PROFILE_RELEASE_LTO=off cargo build --quiet --release --locked \
-      --manifest-path "$sources/Cargo.toml" --target-dir "$TARGET/releases/target" -p tom --bin tom
-    cp "$TARGET/releases/target/release/tom" "$tom.part"
+      --manifest-path "$source/Cargo.toml" --target-dir "$TARGET/releases/target" -p tom --bin tom
+    cp "$TARGET/releases/target/release/tom" "$OLD_TOM.part"
   fi
-  chmod +x "$tom.part"
-  mv "$tom.part" "$tom"
+  chmod +x "$OLD_TOM.part"
+  mv "$OLD_TOM.part" "$OLD_TOM"
+)
+
+OLD_GO=$TOOLS/go-client-$PREVIOUS_RELEASE
+
+# Makes `chat` and `port` in $OLD_GO, the programs of the previous release's client in Go.
+need_previous_go() (
+  local source
+  in_turn "$OLD_GO"
+  if [ -x "$OLD_GO/chat" ] && [ -x "$OLD_GO/port" ]; then return; fi
+  need_go
+  source=$(previous_source)
+  "$source/conformance/ports/go/build" "$OLD_GO"
 )
 
 need_go() {

@@ -1,4 +1,4 @@
-"""The checks of `.ci/steps/files`: two ends that can reach each other only through two relays, one of release 0.2."""
+"""The checks of `.ci/steps/files`: two ends that can reach each other only through two relays, one of the previous release."""
 
 import argparse
 import hashlib
@@ -73,8 +73,8 @@ def expect_hash(path: Path, digest: str) -> None:
 
 class Network:
     def __init__(self, stack: ExitStack, tom: Path, old: Path, folder: Path) -> None:
-        new = Node(stack, tom, folder / "relay of today")
-        self.relays = [new, Node(stack, old, folder / "relay of 0.2", "--seed", new.peer)]
+        new = Node(stack, tom, folder / "new relay")
+        self.relays = [new, Node(stack, old, folder / "old relay", "--seed", new.peer)]
         flags = ["--advertise", "none", *(word for relay in self.relays for word in ("--seed", relay.peer))]
         self.sender = Node(stack, tom, folder / "sender", *flags)
         self.recipient = Node(stack, tom, folder / "recipient", *flags)

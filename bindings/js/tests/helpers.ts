@@ -56,14 +56,14 @@ export function native(t: TestContext, host = "127.0.0.1", ...flags: string[]) {
   return nativeIn(t, folder(), ["--listen", `${host}:0`, "--name", "Home", ...flags]);
 }
 
-export async function nativeIn(t: TestContext, data: string, flags: string[], program = TOM) {
+export async function nativeIn(t: TestContext, data: string, flags: string[]) {
   const common = ["--json", "--data", data];
-  const node = start(t, program, [...common, "node", "--no-lan", "--no-port-mapping", ...flags]);
+  const node = start(t, TOM, [...common, "node", "--no-lan", "--no-port-mapping", ...flags]);
   const { ready } = JSON.parse(await until(() => node.lines.find((line) => line.includes('"ready"'))));
-  const ears = start(t, program, [...common, "listen"]);
+  const ears = start(t, TOM, [...common, "listen"]);
   /** Gives the command's last line. */
   const tom = async (...words: string[]) =>
-    JSON.parse((await run(program, [...common, ...words])).stdout.trim().split("\n").at(-1) ?? "");
+    JSON.parse((await run(TOM, [...common, ...words])).stdout.trim().split("\n").at(-1) ?? "");
   const heard = (): { from: string; text: string }[] => ears.lines.map((line) => JSON.parse(line));
   return {
     address: ready.address as string,

@@ -1,11 +1,11 @@
 #!/bin/bash
 # shellcheck disable=SC2317  # `eventually` calls the functions
-# A new key of release 0.3 writes 1,000 messages to Ann, who reads nothing. Then she gives it a name.
+# A new key writes 1,000 messages to Ann, who reads nothing. Then she gives it a name.
 # Right: under 700 are taken, `tom status` says who is slowed, and the name lets the rest in.
 # shellcheck source=../lib.sh
 . "$(dirname "$(readlink -f "$0")")/../lib.sh"
 start a --no-lan
-TOM=${OLD_TOM:-$TOM} start s --no-lan --seed "${PEER_a:?}"
+start s --no-lan --seed "${PEER_a:?}"
 S=$(t s id)
 fill s "$(t a id)" 1000 200 >/dev/null
 received() { t a --json status | jq .counters.received; }

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Ann's only way out is a SOCKS server. She should reach Ben by his IP address and by a name that only the server knows,
-# and send no other packet: not with the server killed, not after a start without the flag, and not with $OLD_TOM.
+# and send no other packet: not with the server killed, and not after a start without the flag.
 . "$(dirname "$(readlink -f "$0")")/../lib.sh"
 [ -n "${CASE_NS:-}" ] || verdict 2 "needs root, for network namespaces"
 for tool in microsocks tcpdump; do command -v $tool >/dev/null || verdict 2 "needs $tool"; done
@@ -60,11 +60,6 @@ within 10 "she is told" eventually ann_says 'does not work' && eventually grep -
 inside ann send "$ben" 'around the proxy' --wait 1 && fail "a proof came without the proxy"
 stop ann
 inside ann block "$(t dan id)" || fail "a command that needs no network fails"
-if [ -n "${OLD_TOM:-}" ]; then
-  on home timeout "$PATIENCE" "$OLD_TOM" --data "$W/ann" node 2>&1 | grep '`proxy` is no option' || fail "the earlier release does not refuse her folder"
-  # This one reads no settings, and dials whom it remembers.
-  on home timeout "$PATIENCE" "$OLD_TOM" --data "$W/ann" unblock "$(t dan id)" || fail "the earlier release does not get as far as dialling"
-fi
 
 # With a route for IPv6 alone, a node would ask the resolver about NAT64.
 on home ip route del default

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What the sessions share in which nodes of a release meet today's.
+# What the sessions share in which nodes of the previous release meet today's.
 . "$ROOT/checks/compat/common/lib.sh"
 
 needs "$OLD_TOM" "set OLD_TOM to the command of release $RELEASE"
@@ -20,11 +20,11 @@ start_over() {
     for who in "${!runs[@]}"; do rm -rf "${work:?}/$who"; done
 }
 
-# each_mix FUNCTION: calls it with the releases of three parts, in each mix but that of the old release alone.
+# each_mix FUNCTION: calls it with the releases of three parts, in each mix that has both.
 each_mix() {
     local mix parts
     for mix in {old,new}\ {old,new}\ {old,new}; do
-        [ "$mix" != "old old old" ] || continue
+        [[ $mix == *old* && $mix == *new* ]] || continue
         read -ra parts <<<"$mix"
         "$1" "${parts[@]}"
         start_over

@@ -4,16 +4,15 @@
 set -u
 
 work=${WORK:?start a check with checks/compat/run}
-# The release's program for this check, and the data that the release has written.
-base=$COMPAT/$RELEASE/$CHECK
-data=$COMPAT_HOME/data/$CHECK/$RELEASE
+# What the release has written for this check.
+data=$COMPAT_HOME/$CHECK/$RELEASE
 save=${SAVE:-}
 tom=${TOM:?}
 # Seconds after which a wait counts as a hang. Speed is not judged here, and the machine may be very busy.
 PATIENCE=${TOM_PATIENCE:-120}
 
 PATH=$PATH:/usr/sbin:/sbin
-[ "$CHECK" = features ] || ip link set lo up || exit 2
+[ "$CHECK" = features/check ] || ip link set lo up || exit 2
 # Process ids repeat between checks, and libfaketime's semaphores and temporary files are named after them.
 mount -t tmpfs none /dev/shm || exit 2
 export TMPDIR=$work/tmp
@@ -31,7 +30,6 @@ declare -A pid peer address
 check() {
     local what=$1
     shift
-    if grep -qxF "$RELEASE $CHECK: $what" "$COMPAT_HOME/corrected.txt"; then set -- is_corrected "$@"; fi
     if "$@" >"$work/said" 2>&1; then
         passed=$((passed + 1))
         [ -z "${VERBOSE:-}" ] || echo "ok    $what ($SECONDS s)"
@@ -41,10 +39,6 @@ check() {
         uniq "$work/said" | head -c 600 | awk '{ print "      " $0 }'
         return 1
     fi
-}
-
-is_corrected() {
-    ! "$@" || { echo "the wrong result is back; see corrected.txt"; return 1; }
 }
 
 # code N COMMAND...: succeeds if it exits with N.
@@ -93,29 +87,19 @@ node.sendall(sys.argv[2].encode() + b"\n")
 print(node.makefile().readline())' "$work/$2/control" "$3" | jq -en "input | debug | $1"
 }
 
-# each_case COMMAND...: runs it with each line of the release's file `cases`.
-each_case() {
-    local names name
-    mapfile -t names <"$base/cases" || exit 2
-    for name in "${names[@]}"; do check "${name//_/ }" "$@" "$name"; done
-}
-
-# saved_file NAME: prints the path for a new file of stored data. It lies under the release whose build writes it.
+# saved_file NAME: prints the path for a new file of stored data.
 saved_file() {
-    mkdir -p "$COMPAT_HOME/data/$CHECK/$NEWEST"
-    echo "$COMPAT_HOME/data/$CHECK/$NEWEST/$1"
+    mkdir -p "$data"
+    echo "$data/$1"
 }
 
-# saved_files NAME: prints the paths of all files of that name, whichever release wrote them.
-saved_files() { find "$COMPAT_HOME/data/$CHECK" -name "$1" | sort; }
-
-# nothing_gone OLD NEW: every line of the first is in the second.
-nothing_gone() { [ -s "$1" ] && ! comm -23 <(sort -u "$1") <(sort -u "$2") | sed 's/^/gone: /' | grep .; }
-
-# Copies the release's program to $work/program. It finds that of 0.2, on which it may build, in ../CHECK.
-copy_program() {
-    cp -r "$base" "$work/program"
-    cp -r "$COMPAT/0.2/$CHECK" "$work/$CHECK"
+# blocks LANGUAGE PAGE NAME: writes that page's blocks of code to the files NAME_1.LANGUAGE, NAME_2.LANGUAGE and so on.
+blocks() {
+    awk -v language="$1" -v name="$3" '
+        /^```$/ { file = "" }
+        file { print >file }
+        $0 == "```" language { file = name "_" ++count "." language }
+        END { exit !count }' "$OLD_SOURCE/$2" || exit 2
 }
 
 # hears WHO TEXT [FILTER]: the next message at that one's node is this one, and the filter holds for it.

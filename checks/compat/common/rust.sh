@@ -1,34 +1,14 @@
 # shellcheck shell=bash
-# Compiles the release's Rust programs against the libraries that the tests use, and runs them.
-# Those have the features of the whole workspace. features.sh checks that each program's own are enough.
+# What the checks share that link Rust programs with the libraries that the tests use.
+# shellcheck source=../common/lib.sh
 . "$ROOT/checks/compat/common/lib.sh"
 
-rlibs=$(jq -r 'select(.reason == "compiler-artifact") | .filenames[] | select(endswith(".rlib"))' "$TOM_ARTIFACTS")
-deps=$(dirname "$(grep -m 1 /deps/ <<<"$rlibs")")
+# The flags with which a program sees ToM's crates, and those that the examples use besides.
+rust_flags=(--edition 2024 -C strip=debuginfo)
+while read -r crate rlib; do
+    rust_flags+=(--extern "$crate=$rlib" -L "dependency=${rlib%/*}")
+done < <(jq -r 'select(.reason == "compiler-artifact" and (.target.name | test("^(tom(_.*)?|tokio|async_io)$")))
+    | "\(.target.name) \(.filenames[] | select(endswith(".rlib")))"' "$TOM_ARTIFACTS")
 
-dependencies() { sed -nE '/^\[dependencies\]/,/^\[/ s/^([a-z0-9_-]+)[ .].*/\1/p' "$1/Cargo.toml" | tr - _; }
-
-# compile FOLDER: makes $work/uses, which sees only the crates that its manifest names.
-compile() {
-    local crate found externs=()
-    for crate in $(dependencies "$1"); do
-        mapfile -t found < <(grep -E "/lib$crate(-[0-9a-f]+)?\.rlib\$" <<<"$rlibs")
-        [ ${#found[@]} = 1 ] || { echo "the workspace has ${#found[@]} builds of $crate, not one"; return 1; }
-        externs+=(--extern "$crate=${found[0]}")
-    done
-    rustc --edition 2024 --allow warnings -C strip=debuginfo -L "dependency=$deps" "${externs[@]}" "$1/src/main.rs" -o "$work/uses"
-}
-
-run_case() { bounded "$work/uses" "$1" "$work"; }
-
-# A release has one program with cases, or a workspace of several programs.
-if [ -e "$base/cases" ]; then
-    check "it compiles" compile "$base" || finish
-    each_case run_case
-else
-    for manifest in "$base"/*/Cargo.toml; do
-        folder=${manifest%/*}
-        check "${folder##*/} compiles" compile "$folder" || continue
-        check "${folder##*/} runs" bounded "$work/uses"
-    done
-fi
+# compile PROGRAM SOURCE [FLAG...]
+compile() { rustc "${rust_flags[@]}" --cap-lints allow -o "$@"; }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What the checks with a sensor share: a C program on today's firmware library, and emulated radios. Source it last.
+# What the checks with a sensor share: the program sensor.c, and emulated radios. Source it last.
 # shellcheck disable=SC2034,SC2154  # the checks and lib.sh share these variables
 
 channel=(--sf 7 --bandwidth 500 --frequency 869.525 --duty none)
@@ -18,11 +18,12 @@ make_archive() {
         --extern "tom_device_c=$rlib" -o "$work/libtom.a" - <<<'extern crate tom_device_c;'
 }
 
-# build_sensor FOLDER: compiles the program there, with the header beside it.
+link_flags=("-Wl,--gc-sections,--strip-all" -lpthread -ldl -lm)
+
+# build_sensor FOLDER ARCHIVE: with the header in that folder.
 build_sensor() {
-    check "the library is there" make_archive || finish
-    check "the program links with it" cc -std=c11 -I"$1" "$1/uses.c" "$work/libtom.a" -Wl,--gc-sections,--strip-all \
-        -lpthread -ldl -lm -o "$work/uses" || finish
+    check "the sensor compiles" cc -std=c11 -Wall -Werror -I"$1" "$COMPAT_HOME/common/sensor.c" "$2" "${link_flags[@]}" \
+        -o "$work/sensor-program" || finish
 }
 
 start_modems() {
@@ -32,7 +33,7 @@ start_modems() {
 }
 
 # sensor CASE ARGUMENT...: runs the program, whose page, flash and memo are in $work/sensor.
-sensor() { bounded "$work/uses" "$1" "$work/sensor" "${@:2}"; }
+sensor() { bounded "$work/sensor-program" "$1" "$work/sensor" "${@:2}"; }
 wake_up() { sensor radio "$work/modems/1" "$1"; }
 has_guest() { reports "any(.radio.guests[]; . == \"$(sensor address)\")" "$1" status; }
 # A command may need more than one wake-up, as when the gateway begins a new session.

@@ -30,6 +30,7 @@ if [ -n "$save" ]; then
     check "the SDK writes" uses write_sdk
     check "the page writes" uses write_page
     tar -c sdk.json page.json home/identity | zstd -19 -q -f -o "$(saved_file storage.tar.zst)"
+    printf '%s\n' read_sdk read_page read_page_later rejoin >"$(saved_file cases)"
     finish
 fi
 

@@ -1,15 +1,12 @@
 # shellcheck shell=bash
-# Compiles a sensor with the firmware header of its time, and links it with today's library.
-# It goes on with the page, the flash and the memo that it had, and Ann, its gateway, with her guests.
+# A sensor goes on with the page, the flash and the memo that it had, and Ann, its gateway, with her guests.
 . "$ROOT/checks/compat/common/folders.sh"
 . "$ROOT/checks/compat/common/sensor.sh"
 
-# All folders are those of the sensor that was written for release 0.5.
-base=$COMPAT/0.5/firmware
-
 wakes_into() { wake_up "$2" >"$1"; }
 
-build_sensor "$base"
+check "the library is there" make_archive || finish
+build_sensor "$include" libtom.a
 start_modems
 
 if [ -n "$save" ]; then
@@ -27,16 +24,13 @@ if [ -n "$save" ]; then
 fi
 
 unpack folders
-cp "$base/uses.c" .
-check "the program compiles with the new header" cc -std=c11 -Wall -Werror -Wno-deprecated-declarations -fsyntax-only -I"$include" uses.c
 check "the page says what it did" is "$(sensor page)" "every 600 s, 127.0.0.1:5001, 869525000 Hz, 500000 Hz, SF7, 4/5, 14 dBm" || finish
-check "the return codes" sensor errors
 check "the memo tells the time" sensor unheard 60000 "not heard either" || finish
 
 node ann "$tom" "${gateway[@]}"
 check "today's command writes a page" as ann provision page.bin --gateway "${address[ann]}" "${provision[@]}"
 # The bytes from 96 on are free for later releases.
-check "which the old firmware would read the same" cmp --bytes 96 page.bin sensor/page.bin
+check "which has the same fields" cmp --bytes 96 page.bin sensor/page.bin
 check "Ann knows her guest before it wakes up" until_true has_guest ann
 check "she takes a command for it" as ann send "$(sensor address)" close --no-wait
 check "the sensor wakes up, and gets its proof" wakes_into woke "after the upgrade" || finish

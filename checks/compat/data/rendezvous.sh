@@ -1,17 +1,8 @@
 # shellcheck shell=bash
 # Opens folders with the invites and secrets of a rendezvous. All nodes have moved, so only the DHT can join them.
 #   Ann has made an invite. Ben has met her with it, Cat has used it while Ann was off, and Dan only has its text.
-# shellcheck source=../common/folders.sh
-. "$ROOT/checks/compat/common/folders.sh"
-
-# Far apart, since a routing table refuses nodes with similar addresses.
-places=(127.{1..8}.0.1:6881)
-/usr/bin/python3 -I "$ROOT/checks/natlab/dht_nodes.py" "${places[@]}" < <(sleep infinity) >dht.out &
-check "a DHT of libtorrent runs" until_true test -s dht.out || finish
-
-wait=(--wait "$PATIENCE")
-# Each has an IP address of its own, since libtorrent bans one that asks too often.
-start() { node "$1" "$tom" --listen "$2" --no-lan --dht-router "${places[0]}" "${@:3}"; }
+# shellcheck source=../common/dht.sh
+. "$ROOT/checks/compat/common/dht.sh"
 
 if [ -n "$save" ]; then
     start ann 127.101.0.1:5001 --meet

@@ -1,14 +1,22 @@
 # shellcheck shell=bash
-# Today's interfaces have all that those of the previous release had, which in turn had all of the earlier ones.
+# Today's interfaces have all that those of the previous release had, but for what breaks.txt lists.
 # Most are listed for both, a promise a line. $OLD_SOURCE has the release's files.
-# shellcheck source=../common/cli.sh
-. "$ROOT/checks/compat/common/cli.sh"
+# shellcheck source=../common/lib.sh
+. "$ROOT/checks/compat/common/lib.sh"
 # shellcheck source=../common/sensor.sh
 . "$ROOT/checks/compat/common/sensor.sh"
 here=$COMPAT_HOME/interfaces
 
+# is_kept OLD NEW: each line of the first is in the second, or is a listed break.
+is_kept() {
+    local gone
+    gone=$(comm -23 <(sort -u "$1") <(sort -u "$2" "$here/breaks.txt"))
+    [ -z "$gone" ] || { echo "these are gone:"$'\n'"$gone"; return 1; }
+    [ -s "$1" ]
+}
+
 # still_has LISTER OLD NEW: all that it prints for the old one, it prints for the new one.
-still_has() { "$1" "$2" >old.txt && "$1" "$3" >new.txt && nothing_gone old.txt new.txt; }
+still_has() { "$1" "$2" >old.txt && "$1" "$3" >new.txt && is_kept old.txt new.txt; }
 
 # help_of PROGRAM [SUBCOMMAND...]: the subcommands, flags, values and variables, down to the last subcommand.
 help_of() {
@@ -20,12 +28,35 @@ help_of() {
     done < <(awk '$1 == "subcommand" && $2 != "help" { print $2 }' <<<"$listed")
 }
 
+hello='{"jsonrpc":"2.0","id":1,"method":"initialize","params":{"protocolVersion":"2025-06-18","capabilities":{},"clientInfo":{"name":"compat","version":"0"}}}'
+
+# Prints the MCP server's answer to tools/list. Its stdin stays open until then.
+list_tools() (
+    coproc server { as ann mcp --files "$work/shared"; }
+    exec 3<&"${server[0]}" 4>&"${server[1]}"
+    echo "$hello" >&4
+    read -r -t "$PATIENCE" _ <&3 || exit
+    echo '{"jsonrpc":"2.0","method":"notifications/initialized"}' >&4
+    echo '{"jsonrpc":"2.0","id":2,"method":"tools/list"}' >&4
+    read -r -t "$PATIENCE" answer <&3 || exit
+    eval "exec ${server[1]}>&- 4>&-"
+    echo "$answer"
+    wait
+)
+
+tool_fields() {
+    list_tools | jq -er '.result.tools[] | .name as $tool | $tool,
+        ("inputSchema", "outputSchema") as $side | .[$side].properties // {} | keys[] | "\($tool) \($side) \(.)"'
+}
+
+metrics() { curl -sf http://127.0.0.1:4000/metrics | sed -nE 's/^# TYPE //p'; }
+
 # served_by TOM: the metrics of its node, and its MCP tools with their fields.
 served_by() (
     tom=$1
     rm -rf ann
     mkdir -p shared
-    run ann --listen 127.0.0.1:4001 --metrics 127.0.0.1:4000
+    node ann "$tom" --listen 127.0.0.1:4001 --metrics 127.0.0.1:4000
     trap 'stop ann' EXIT
     metrics | grep . && tool_fields
 )
@@ -57,22 +88,28 @@ needs_no_more_memory() {
 exports() {
     header_of "$1" | grep -oP '\btom_\w+(?= \()' | grep -vx tom_device_panic >old.txt
     nm --defined-only --extern-only --format just-symbols "$2" 2>/dev/null >new.txt
-    nothing_gone old.txt new.txt
+    is_kept old.txt new.txt
+}
+
+# keeps_python FOLDER
+keeps_python() {
+    "${GRIFFE_PYTHON:-python3}" -I -B "$here/python.py" "$OLD_SOURCE/$1" "$ROOT/$1" >found.txt || return
+    ! grep -vxFf "$here/breaks.txt" found.txt
 }
 
 # Those that name a data set are left out, since no release has the data.
 loads_scenarios() {
     grep -rLE --include '*.toml' '\.(gz|csv|txt)"' "$OLD_SOURCE/drivers/sim/scenarios" >scenarios.txt
     [ -s scenarios.txt ] || return
-    xargs -I {} "$sim" explain {} --seed 3 <scenarios.txt >/dev/null 2>errors.txt || { grep -v warning: errors.txt; return 1; }
+    xargs -I {} "$TOM_SIM" explain {} --seed 3 <scenarios.txt >/dev/null 2>errors.txt || { grep -v warning: errors.txt; return 1; }
 }
 
 # No binary of an old simulator is kept, so its help is.
-[ -z "$save" ] || help_of "$sim" | sort -u >"$here/sim-help.txt"
+[ -z "$save" ] || help_of "$TOM_SIM" | sort -u >"$here/sim-help.txt"
 
 set -o pipefail
 check "the help of tom" still_has help_of "$OLD_TOM" "$TOM"
-check "the help of tom-sim" nothing_gone "$here/sim-help.txt" <(help_of "$sim")
+check "the help of tom-sim" is_kept "$here/sim-help.txt" <(help_of "$TOM_SIM")
 check "the simulator's scenarios" loads_scenarios
 check "metrics and MCP tools" still_has served_by "$OLD_TOM" "$TOM"
 check "the schema of the local API" still_has schema_of "$OLD_SOURCE" "$ROOT"
@@ -87,6 +124,6 @@ check "its sizes of memory" needs_no_more_memory "$OLD_SOURCE/$header" "$include
 check "the firmware's symbols" exports "$OLD_SOURCE/$header" "$(library '.filenames[] | select(endswith(".rlib"))')"
 
 for package in bindings/python/python/tom_protocol drivers/sim/python/python/tom_sim; do
-    check "the names in ${package##*/}" "${GRIFFE_PYTHON:-python3}" -I -B "$here/python.py" "$OLD_SOURCE/$package" "$ROOT/$package"
+    check "the names in ${package##*/}" keeps_python $package
 done
 check "the names in the npm packages" bounded node "$here/javascript.mjs" "$OLD_SOURCE/bindings/js" "$TOM_CHECKOUT/bindings/js"

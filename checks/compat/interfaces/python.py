@@ -1,4 +1,4 @@
-"""usage: python.py OLD NEW. Fails if the package in the second folder breaks a program written for the first."""
+"""usage: python.py OLD NEW. Prints a line for each way in which the second package breaks programs of the first."""
 
 import sys
 from collections.abc import Iterator
@@ -20,10 +20,17 @@ def exports(package: Any) -> Iterator[str]:
             yield from (f"{module.path}.{name}" for name in module.exports or [])
 
 
+def describe(breakage: Any) -> str:
+    """Without a file or a line, so that breaks.txt can list it."""
+    parameter = f"({breakage.old_value.name})" if isinstance(breakage.old_value, griffe.Parameter) else ""
+    return f"{breakage.obj.path}{parameter}: {breakage.kind.value}"
+
+
 if __name__ == "__main__":
     old, new = (load(Path(it)) for it in sys.argv[1:])
     # To griffe, a type alias that gains a value has changed its value.
     allowed = griffe.BreakageKind.ATTRIBUTE_CHANGED_VALUE
-    breaks = [it.explain() for it in griffe.find_breaking_changes(old, new) if it.kind != allowed]
+    breaks = [describe(it) for it in griffe.find_breaking_changes(old, new) if it.kind != allowed]
     breaks += [f"{name} is not exported" for name in sorted(set(exports(old)) - set(exports(new)))]
-    sys.exit("\n".join(breaks) or None)
+    for line in breaks:
+        print(line)

@@ -11,7 +11,8 @@ Schema = dict[str, Any]
 
 def tag_of(variant: Schema) -> str:
     """Tells the variants of an enum apart, so that a key of one cannot stand in for that of another."""
-    return "".join(f"({it['const']})" for it in variant.get("properties", {}).values() if "const" in it)
+    constants = {f"({it['const']})" for it in variant.get("properties", {}).values() if "const" in it}
+    return "".join(sorted(constants))
 
 
 def promises(schema: Schema, path: str) -> Iterator[str]:

@@ -1,5 +1,4 @@
-//! Both cores behind one trait. Every release still has the API of 0.1, so the same code drives them.
-#![expect(deprecated, reason = "this is the API that both have")]
+//! Both cores behind one trait. The same code drives them.
 
 pub type Key = [u8; 32];
 /// Milliseconds since the start of the run.
@@ -51,12 +50,13 @@ macro_rules! core {
         pub mod $tom {
             use std::collections::BTreeMap;
 
-            use ::$tom::config::{Config, Open};
+            use ::$tom::Settings;
+            use ::$tom::api::{Event, Input, LinkEvent, LinkId, MessageState, Outgoing, Output};
+            use ::$tom::api::{Record, RecordKey, SendResult, Verdict};
+            use ::$tom::config::NetworkSettings;
             use ::$tom::entropy::Seed;
             use ::$tom::identity::{PublicKey, SoftKeys};
-            use ::$tom::input::{Input, LinkEvent, LinkId, Send, SendResult};
-            use ::$tom::output::{Event, Output, Record, RecordKey, State, Verdict};
-            use ::$tom::storage::{Heap, Limits};
+            use ::$tom::storage::{Capacities, Heap};
             use ::$tom::time::{Instant, UnixTime};
             use ::$tom::wire::MessageId;
 
@@ -74,14 +74,12 @@ macro_rules! core {
             }
 
             fn boot(identity: Key, entropy: Key, now: Instant) -> Node {
-                let config = Config {
-                    durable: true,
-                    open: Some(Open::default()),
-                    ..Config::default()
-                };
-                let heap = Heap::lazy(Limits::desktop());
+                let settings = Settings::default()
+                    .durable(true)
+                    .open(Some(NetworkSettings::default()));
+                let heap = Heap::on_demand(Capacities::desktop());
                 let keys = CheapKeys(SoftKeys::from_seed(identity));
-                Node::with_suite(heap, keys, config, Seed::new(entropy), now).expect("defaults")
+                Node::build(heap, keys, settings, Seed::new(entropy), now).expect("defaults")
             }
 
             fn public(key: Key) -> PublicKey {
@@ -115,19 +113,19 @@ macro_rules! core {
                             version,
                             bytes,
                         };
-                        self.node.handle(now, Input::Restored(record));
+                        self.node.handle_input(now, Input::Restored(record));
                     }
                     self.node.candidates(now, candidates).expect("a valid list");
                 }
 
                 fn drain(&mut self, now: Instant) -> Vec<Out> {
                     let mut out = Vec::new();
-                    while let Some(output) = self.node.poll(&mut self.buf).expect("room") {
+                    while let Some(output) = self.node.poll_output(&mut self.buf).expect("room") {
                         match output {
                             Output::Transmit(it) => {
                                 out.push(Out::Transmit(it.link.0, it.bytes.to_vec()));
                                 let (ticket, result) = (it.ticket, SendResult::Sent);
-                                self.node.handle(now, Input::Sent { ticket, result });
+                                self.node.handle_input(now, Input::Sent { ticket, result });
                             }
                             Output::Dial { peer, candidates } => {
                                 out.push(Out::Dial(*peer.as_bytes(), candidates.to_vec()));
@@ -135,7 +133,7 @@ macro_rules! core {
                             Output::Close(link) => out.push(Out::Close(link.0)),
                             Output::Deliver(it) => {
                                 out.push(received(it.payload));
-                                self.node.handle(now, Input::Taken(it.id));
+                                self.node.handle_input(now, Input::Taken(it.id));
                             }
                             Output::Heard { payload, .. } => out.push(received(payload)),
                             Output::Persist(Record {
@@ -145,17 +143,19 @@ macro_rules! core {
                             }) => {
                                 self.disk.insert(key, (version, bytes.to_vec()));
                                 let ok = true;
-                                self.node.handle(now, Input::Persisted { key, version, ok });
+                                self.node
+                                    .handle_input(now, Input::Persisted { key, version, ok });
                             }
                             Output::Forget(key) => drop(self.disk.remove(&key)),
                             Output::Notify(Event::Message {
                                 id,
-                                state: State::Delivered,
+                                state: MessageState::Delivered,
+                                ..
                             }) => {
                                 out.extend(self.sent.remove(&id).map(Out::Proven));
                             }
                             Output::Notify(Event::Bug(bug)) => panic!("{bug:?}"),
-                            Output::Notify(_) => {}
+                            _ => {}
                         }
                     }
                     out
@@ -189,22 +189,26 @@ macro_rules! core {
                                 dialed,
                                 observed: &observed,
                             };
-                            if let Verdict::Refused(_) = node.handle(now, Input::Link(up)) {
+                            if let Verdict::Refused(_) = node.handle_input(now, Input::Link(up)) {
                                 return vec![Out::Close(link)];
                             }
                         }
                         In::Down(link) => {
-                            node.handle(now, Input::Link(LinkEvent::Down { link: LinkId(link) }));
+                            node.handle_input(
+                                now,
+                                Input::Link(LinkEvent::Down { link: LinkId(link) }),
+                            );
                         }
                         In::DialFailed(peer) => {
                             let peer = public(peer);
-                            node.handle(now, Input::Link(LinkEvent::DialFailed { peer }));
+                            node.handle_input(now, Input::Link(LinkEvent::DialFailed { peer }));
                         }
                         In::Datagram(link, mut bytes) => {
                             node.datagram(now, LinkId(link), &mut bytes);
                         }
                         In::Send(to, number) => {
-                            let id = node.send(now, Send::new(public(to), &number.to_le_bytes()));
+                            let payload = number.to_le_bytes();
+                            let id = node.send_message(now, Outgoing::new(public(to), &payload));
                             self.sent.insert(id.expect("room"), number);
                         }
                         In::Broadcast(number) => {
@@ -215,12 +219,12 @@ macro_rules! core {
                 }
 
                 fn is_neighbour(&mut self, key: Key) -> bool {
-                    let peers = self.node.peers();
+                    let peers = self.node.known_peers();
                     peers.iter().any(|it| it.near && *it.key.as_bytes() == key)
                 }
 
                 fn deadline(&self) -> Option<Time> {
-                    self.node.deadline().map(|it| it.at.as_millis())
+                    self.node.next_deadline().map(|it| it.at.as_millis())
                 }
             }
         }

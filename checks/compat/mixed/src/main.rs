@@ -1,4 +1,4 @@
-//! Runs nodes of an earlier release and today's in one network, and checks that each kind reaches each kind.
+//! Runs nodes of the previous release and today's in one network, and checks that each kind reaches each kind.
 //! The same arguments give the same run.
 
 mod cores;
@@ -13,7 +13,7 @@ use net::{Net, SECOND, SEEDS};
 
 const USAGE: &str = "usage: mixed NODES OLD SEED [MINUTES]
   NODES    the size of the network, 4 to 65,536
-  OLD      how many of them run the earlier release
+  OLD      how many of them run the previous release
   MINUTES  the time before the first message (default 5)";
 
 const MINUTE: Time = 60 * SECOND;
@@ -107,16 +107,8 @@ impl Trial {
             self.net.run(2 * SECOND);
         }
         self.net.run(30 * SECOND);
-        // A sender of 0.1 may find the right holders only in its second round. That ends up to 90 s after the message:
-        // the custody wait, two lookups, and between them a minute, give or take a quarter.
-        for (old, wait) in [(false, 60), (true, 20)] {
-            for &node in senders {
-                if self.net.hosts[node].old == old {
-                    self.net.stop(node);
-                }
-            }
-            self.net.run(wait * SECOND);
-        }
+        senders.iter().for_each(|&node| self.net.stop(node));
+        self.net.run(80 * SECOND);
         recipients.iter().for_each(|&node| self.net.start(node));
         all.iter_mut().for_each(|it| it.since = self.net.now);
         self.net.run(2 * MINUTE);
