@@ -45,7 +45,7 @@ endif
 ifeq ($(MAKECMDGOALS),release)
   MAIN := workflows $(PORTS) manual natlab carriers radio mcp groups files firmware archives devices
   MAIN += programs crates dist routers
-  BACKGROUND := engines sim mutants fuzz instructions semver coverage spin verifpal constant_time
+  BACKGROUND := engines sim mutants fuzz instructions coverage spin verifpal constant_time
   ALONE := nat_goals throughput load web
 endif
 
