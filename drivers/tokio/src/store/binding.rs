@@ -3,7 +3,6 @@
 //! So locking is a renewal: it is as safe against a power cut, and no key that was ever on the disk opens later
 //! records.
 
-use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -13,13 +12,13 @@ use tom_engine::sorted::LargeMap;
 
 use super::cipher::Cipher;
 use super::decisions::SecondCopy;
-use super::earlier;
 use super::files::{Files, Location, PUT_BACK};
 use super::keys::Keys;
 use super::log::aside;
 use super::log::head::{Condition, Head};
 use super::record::Kept;
 use super::refusal::failed;
+use super::upgrade;
 use crate::error::Error;
 use crate::flavour::ROUTER;
 
@@ -98,18 +97,14 @@ pub(crate) fn has_form(store: &Path, owner: &PublicKey, form: Form) -> bool {
 pub(crate) fn plain_files(store: &Path, owner: &PublicKey) -> Vec<PathBuf> {
     let mut keys = Keys::stored(store).unwrap_or_default();
     keys.push(*owner.as_bytes());
-    let is_plain = |mut file: fs::File| {
-        let mut magic = [0; earlier::MAGIC.len()];
-        if file.read_exact(&mut magic).is_ok() && magic[..] == earlier::MAGIC[..] {
-            return true;
-        }
+    let is_plain = |file: fs::File| {
         Head::read(&file).is_ok_and(|head| keys.iter().any(|key| Cipher::id_of(key) == head.key))
     };
     let mut paths = vec![
         store.to_owned(),
         SecondCopy::beside(store, owner).path().into(),
     ];
-    paths.retain(|path| fs::File::open(path).is_ok_and(is_plain));
+    paths.retain(|path| upgrade::is_database(path) || fs::File::open(path).is_ok_and(is_plain));
     paths
 }
 

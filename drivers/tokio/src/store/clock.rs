@@ -102,7 +102,7 @@ impl Confirmed {
 /// The clock for a store that is being opened.
 pub(super) fn reading(all: &LargeMap<Key, Kept>) -> Reading {
     let told = all.get(&KEY).and_then(|kept| Reading::read(&kept.bytes));
-    // A store of the first release has no reading. Its last write shows when the machine last ran.
+    // The reading is saved seldom, so the last write shows better when the machine last ran.
     let last = all.values().map(|kept| kept.since).max();
     let now = match (told, last) {
         (Some(told), Some(last)) if told.boot != clock::boot() => told.now().max(last),

@@ -19,13 +19,12 @@ use super::binding::Form;
 use super::cipher::Cipher;
 use super::clock::{self, Confirmed};
 use super::disk;
-use super::earlier::{self, first};
 use super::keys::Keys;
 use super::log::head::{self, Head, VERSION};
 use super::log::{self, Log, Salvage};
 use super::original::{is_same_file, mark_of};
 use super::record::{Change, Kept, Key};
-use super::refusal::{begin_anew, damage, of_other_identity, open_to_others, refused, unreadable};
+use super::refusal::{no_key, of_other_identity, open_to_others, refused, unreadable};
 use crate::error::Error;
 
 /// How long to wait for another process to release the file.
@@ -82,45 +81,24 @@ impl File {
     }
 
     fn try_open(path: &Path, owner: &PublicKey) -> Result<Self, Error> {
-        let no_key = || {
-            let what = format!("its key is not in {}", beside(path, ".key").display());
-            let remedy = format!(
-                "put that file back as it was beside the store, or {}",
-                begin_anew(path)
-            );
-            refused(path, what, remedy)
-        };
         // Create nothing beside a file that is not a store.
-        if !beside(path, ".key").exists() && open_as_found(path, owner)?.1.version > 1 {
-            return Err(no_key());
+        if !beside(path, ".key").exists() {
+            open_log(path, owner)?;
+            return Err(no_key(path));
         }
         let mut keys = Keys::open(path)?;
         let failed = |error: io::Error| unreadable(path, &error);
         repeat_lost_rename(path, &mut keys).map_err(failed)?;
-        let (found, head) = open_as_found(path, owner)?;
-        let mark = mark_of(path).map_err(failed)?;
-        let copied = head.version > 1 && !is_same_file(head.file, mark);
-        let mut cipher = || keys.find(&head.key).ok_or_else(no_key);
-        let (log, in_the_clear) = match found {
-            Found::Log(file) => (Log::open(file, head, cipher()?), None),
-            Found::Database(database) => {
-                let cipher = (head.version > 1).then(cipher).transpose()?;
-                let in_the_clear = cipher.is_none().then(|| disk::open(path));
-                let mut all = earlier::records(&database, cipher)
-                    .ok_or_else(|| failed(damage("it has no table of records")))?;
-                (replace(path, owner, &mut keys, &mut all), in_the_clear)
-            }
-        };
-        let file = log
+        let (file, head) = open_log(path, owner)?;
+        let copied = !is_same_file(head.file, mark_of(path).map_err(failed)?);
+        let cipher = keys.find(&head.key).ok_or_else(|| no_key(path))?;
+        Log::open(file, head, cipher)
             .and_then(|log| Self::new(path, owner, keys, log, copied))
-            .map_err(failed)?;
-        if let Some(Err(error)) = in_the_clear.map(|old| old.and_then(first::wipe)) {
-            tracing::warn!("what the store held in the clear was not overwritten: {error}");
-        }
-        Ok(file)
+            .map_err(failed)
     }
 
-    fn new(
+    /// Makes a log that has just been opened or put in place durable, and the original.
+    pub(super) fn new(
         path: &Path,
         owner: &PublicKey,
         keys: Keys,
@@ -218,12 +196,10 @@ pub(super) fn heads(log: &mut Log) -> io::Result<LargeMap<Key, Kept>> {
     log.records().map(|record| record.map(shorten)).collect()
 }
 
-/// The log of a whole store in today's format, for reading only.
+/// The log of a whole store, for reading only.
 pub(super) fn peek(path: &Path, owner: &PublicKey) -> Option<Log> {
     let path = &resolve(path);
-    let (Found::Log(file), head) = open_as_found(path, owner).ok()? else {
-        return None;
-    };
+    let (file, head) = open_log(path, owner).ok()?;
     let cipher = Keys::peek(path, &head.key).ok()??;
     let salvage = Salvage::read(file, head, cipher).ok()?;
     (salvage.lost_bytes == 0).then_some(salvage.log)
@@ -253,10 +229,10 @@ fn add_key(path: &Path, keys: &mut Keys) -> io::Result<Cipher> {
 }
 
 /// Where a directory cannot be synced, a power cut may undo a rename although the old key is erased.
-fn repeat_lost_rename(path: &Path, keys: &mut Keys) -> io::Result<()> {
+pub(super) fn repeat_lost_rename(path: &Path, keys: &mut Keys) -> io::Result<()> {
     let mut has_key = |path: &Path| {
         let head = Head::read(&fs::File::open(path).ok()?).ok()?;
-        (head.version == VERSION).then(|| keys.find(&head.key).is_some())
+        (head.version <= VERSION).then(|| keys.find(&head.key).is_some())
     };
     let new = log::aside(path);
     if has_key(&new) == Some(true) && has_key(path) == Some(false) {
@@ -279,38 +255,39 @@ pub(super) fn patiently<T>(mut attempt: impl FnMut() -> Result<T, Error>) -> Res
     }
 }
 
-/// A store in one of its formats.
-enum Found {
-    Log(fs::File),
-    Database(earlier::Database),
+/// Refuses a file that others may read.
+pub(super) fn open_private(path: &Path) -> Result<fs::File, Error> {
+    let failed = |error: io::Error| unreadable(path, &error);
+    if !is_private(&fs::metadata(path).map_err(failed)?) {
+        return Err(open_to_others(path));
+    }
+    disk::open(path).map_err(failed)
 }
 
 /// Refuses a file that is not this identity's store.
-fn open_as_found(path: &Path, owner: &PublicKey) -> Result<(Found, Head), Error> {
+pub(super) fn open_log(path: &Path, owner: &PublicKey) -> Result<(fs::File, Head), Error> {
     let failed = |error: io::Error| unreadable(path, &error);
-    let about = fs::metadata(path).map_err(failed)?;
-    if !is_private(&about) {
-        return Err(open_to_others(path));
-    }
-    let (file, mut magic) = (disk::open(path).map_err(failed)?, Vec::new());
-    if about.is_file() {
+    let (file, mut magic) = (open_private(path)?, Vec::new());
+    if file.metadata().map_err(failed)?.is_file() {
         (&file)
             .take(head::MAGIC.len() as u64)
             .read_to_end(&mut magic)
             .map_err(failed)?;
     }
-    let (found, head) = if magic == head::MAGIC {
-        let head = Head::read(&file).map_err(failed)?;
-        (Found::Log(file), head)
-    } else if magic == earlier::MAGIC {
-        earlier::open(path, file).map(|(database, head)| (Found::Database(database), head))?
-    } else {
+    if magic != head::MAGIC {
         return Err(refused(
             path,
             "it is no store of a node",
             "name another file",
         ));
-    };
+    }
+    let head = Head::read(&file).map_err(failed)?;
+    check_head(path, &head, owner)?;
+    Ok((file, head))
+}
+
+/// Refuses a later layout, and the store of another identity.
+pub(super) fn check_head(path: &Path, head: &Head, owner: &PublicKey) -> Result<(), Error> {
     if head.version > VERSION {
         let what = format!(
             "a newer version of this program wrote it (layout {})",
@@ -325,7 +302,7 @@ fn open_as_found(path: &Path, owner: &PublicKey) -> Result<(Found, Head), Error>
     if head.owner != *owner.as_bytes() {
         return Err(of_other_identity(path));
     }
-    Ok((found, head))
+    Ok(())
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use tom_host::private_dir;
 use super::binding::Form;
 use super::damage::Damage;
 use super::decisions::{
-    Decisions, GENERATION, GrantsOfCopy, Records, SecondCopy, generation_record, is_decision,
+    Decisions, GENERATION, Records, SecondCopy, doubt_grants, generation_record, is_decision,
 };
 use super::file::{self, File, patiently, resolve};
 use super::keys::Keys;
@@ -20,6 +20,7 @@ use super::log::Log;
 use super::record::{Change, Kept, Key};
 use super::refusal::{failed, unreadable};
 use super::repair::{INCOMPLETE, repair};
+use super::upgrade::upgrade;
 use crate::error::Error;
 
 /// The key of a record that says that sessions may be older than they were, until a node that uses them has been told.
@@ -68,12 +69,12 @@ pub(super) struct Files {
     lacking: LargeMap<Key, Change>,
     /// What was found when they were opened.
     pub(super) damage: Vec<Damage>,
-    /// `None` unless the latest decisions were in a copy.
-    pub(super) grants_of_copy: Option<GrantsOfCopy>,
+    /// The latest decisions were in a copy, which may be older than a revocation. Spec DRV-36.
+    has_shut_grants: bool,
 }
 
 impl Files {
-    /// Opens them at a node's start: makes what is missing, and repairs what is damaged.
+    /// Opens them at a node's start: makes what is missing, converts what is old, and repairs what is damaged.
     pub(super) fn open(location: &Location) -> Result<Self, Error> {
         let Location { path, owner, .. } = location;
         if !location.has_file {
@@ -82,16 +83,22 @@ impl Files {
             made.map_err(|error| failed(path, &error))?;
             return Self::reopen(location);
         }
-        let (file, damage) = match File::open_or_make(path, owner) {
+        let open = || Ok((upgrade(location)?, File::open_or_make(path, owner)?));
+        let ((was_a_copy, file), damage) = match open() {
             Err(refusal @ Error::Store { .. }) => {
                 let repaired = repair(&resolve(path), owner);
                 let repaired = repaired.map_err(|error| unreadable(path, &error))?;
                 let damage = repaired.ok_or(refusal)?;
-                (File::open_or_make(path, owner)?, Some(damage))
+                (open()?, Some(damage))
             }
-            file => (file?, None),
+            opened => (opened?, None),
         };
-        Self::join(location, First::File(Box::new(file)), damage)
+        let mut files = Self::join(location, First::File(Box::new(file)), damage)?;
+        if let Some(file) = files.file_mut() {
+            // Only now, since the upgrade has settled what becomes of its grants.
+            file.copied |= was_a_copy;
+        }
+        Ok(files)
     }
 
     /// What [`read`](Self::read) would give, without a change to any file. `None`: they have to be opened for that.
@@ -116,6 +123,7 @@ impl Files {
     /// data.
     pub(super) fn reopen(location: &Location) -> Result<Self, Error> {
         let Location { path, owner, .. } = location;
+        upgrade(location)?;
         let first = if location.has_file {
             First::File(Box::new(File::open(&resolve(path), owner)?))
         } else {
@@ -142,7 +150,9 @@ impl Files {
         let is_store_a_copy = matches!(&first, First::File(file) if file.copied);
         let is_latest_a_copy = is_store_a_copy && in_store.generation == chosen.generation
             || second.is_a_copy() && in_second.generation == chosen.generation;
-        let grants_of_copy = is_latest_a_copy.then(|| GrantsOfCopy::settle(&mut chosen));
+        if is_latest_a_copy {
+            doubt_grants(&mut chosen.records);
+        }
 
         let mut damage = Vec::from_iter(repaired);
         let is_outdated =
@@ -166,8 +176,8 @@ impl Files {
             lacking.insert(INCOMPLETE, None);
             lacking.insert(PUT_BACK, Some(Kept::lasting(Vec::new())));
         }
-        if is_latest_a_copy || !chosen.shuts_copies {
-            // The next commit marks both files as originals of this release.
+        if is_latest_a_copy {
+            // The next commit marks both files as originals.
             lacking.insert(GENERATION, None);
         }
         if !second.is_open() {
@@ -180,7 +190,7 @@ impl Files {
             generation: chosen.generation.unwrap_or(0),
             lacking,
             damage,
-            grants_of_copy,
+            has_shut_grants: is_latest_a_copy,
         })
     }
 
@@ -190,8 +200,10 @@ impl Files {
         for damage in &self.damage {
             tracing::warn!("the store {path} {damage}");
         }
-        if let Some(advice) = self.grants_of_copy.as_ref().and_then(GrantsOfCopy::warning) {
-            tracing::warn!("the store {path} is a copy, and may lack a revocation, so {advice}");
+        if self.has_shut_grants {
+            tracing::warn!(
+                "the store {path} is a copy, and may lack a revocation, so its grants are shut"
+            );
         }
     }
 

@@ -19,7 +19,7 @@
 //! | `disk.rs` | the file system |
 //! | `keys.rs` | the key file beside it |
 //! | `binding.rs` | the ciphers of a locked folder's store |
-//! | `earlier/` | the formats of releases 0.1 and 0.2 |
+//! | `upgrade/` | converts the formats of earlier releases |
 //! | `refusal.rs` | why a store is refused, and what to do about it |
 
 pub(crate) mod binding;
@@ -28,9 +28,6 @@ mod clock;
 mod damage;
 mod decisions;
 pub(crate) mod disk;
-mod earlier;
-#[cfg(test)]
-mod exported;
 mod file;
 mod files;
 mod keys;
@@ -40,6 +37,7 @@ mod original;
 mod record;
 mod refusal;
 mod repair;
+mod upgrade;
 mod writer;
 
 use std::path::Path;

@@ -103,7 +103,7 @@ fn restore(
     Ok(engine)
 }
 
-/// Changes nothing, unless the store needs a repair or has the format of release 0.1 or 0.2.
+/// Changes nothing, unless the store has to be repaired or converted before it can be read.
 fn read(location: &Location) -> Result<Records, Error> {
     if let Some(records) = Files::peek(location) {
         return Ok(records);

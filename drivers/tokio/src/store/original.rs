@@ -6,14 +6,14 @@ use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
 /// The creation time in nanoseconds, and then the inode. Either is 0 if it is not known. That depends on the file
-/// system, and on the release that has stored it.
+/// system, and on the build that has stored it.
 pub(super) type Mark = [u8; 16];
 
-fn mark(created: u64, inode: u64) -> Mark {
+pub(super) fn mark(created: u64, inode: u64) -> Mark {
     (u128::from(inode) << 64 | u128::from(created)).to_le_bytes()
 }
 
-fn parts(mark: Mark) -> (u64, u64) {
+pub(super) fn parts(mark: Mark) -> (u64, u64) {
     let both = u128::from_le_bytes(mark);
     (both as u64, (both >> 64) as u64)
 }
@@ -50,14 +50,12 @@ pub(super) fn mark_of(path: &Path) -> io::Result<Mark> {
     ))
 }
 
-/// The time counts where both know it, since inodes are reused, and change on some file systems.
+/// The time counts where both know it, or nothing else is stored, since inodes are reused, and change on some
+/// file systems.
 pub(super) fn is_same_file(stored: Mark, found: Mark) -> bool {
     let (stored_time, stored_inode) = parts(stored);
     let (time, inode) = parts(found);
-    if stored_inode == 0 && stored_time != 0 {
-        // Releases up to 0.3 stored one of the two, in the place of the time.
-        stored_time == time || stored_time == inode
-    } else if stored_time != 0 && time != 0 {
+    if stored_time != 0 && (time != 0 || stored_inode == 0) {
         stored_time == time
     } else {
         stored_inode == inode
@@ -75,7 +73,6 @@ mod tests {
         let views = [mark(TIME, 7), mark(0, 7)];
         for found in views {
             assert!(views.iter().all(|stored| is_same_file(*stored, found)));
-            assert!(is_same_file(mark(7, 0), found));
         }
         assert!(is_same_file(mark(TIME, 0), mark(TIME, 7)));
         assert!(is_same_file(mark(TIME, 8), mark(TIME, 7)));

@@ -64,8 +64,18 @@ pub(super) fn unreadable(path: &Path, error: &io::Error) -> Error {
     refused(path, format!("it is damaged ({error})"), begin_anew(path))
 }
 
+pub(super) fn no_key(store: &Path) -> Error {
+    let keys = tom_host::beside(store, ".key");
+    let what = format!("its key is not in {}", keys.display());
+    let remedy = format!(
+        "put that file back as it was beside the store, or {}",
+        begin_anew(store)
+    );
+    refused(store, what, remedy)
+}
+
 /// The last resort, and what it costs.
-pub(super) fn begin_anew(store: &Path) -> String {
+fn begin_anew(store: &Path) -> String {
     let lost = if tom_host::beside(store, ".decisions").exists() {
         "messages that waited in it are lost"
     } else {

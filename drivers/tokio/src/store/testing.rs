@@ -1,14 +1,9 @@
 //! Temporary files for tests.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use redb::{Database, TableDefinition};
-use tom_core::time::UnixTime;
 use tom_host::beside;
-
-use super::record::{Kept, Key};
 
 /// A file in a directory of its own, which is removed on drop.
 pub(crate) struct Place(PathBuf);
@@ -41,6 +36,16 @@ impl Place {
             fs::copy(file.path(), copy.0.with_file_name(file.file_name())).unwrap();
         }
         copy
+    }
+
+    /// Replaces the store's two files with copies of themselves.
+    pub(super) fn replace_with_copies(&self) {
+        for path in ["", ".decisions"].map(|suffix| beside(&self.0, suffix)) {
+            let copy = beside(&path, ".copy");
+            if fs::copy(&path, &copy).is_ok() {
+                fs::rename(copy, path).unwrap();
+            }
+        }
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -80,40 +85,4 @@ impl Drop for Place {
 
 pub(super) fn owner() -> crate::Address {
     crate::Identity::from_seed([1; 32]).address()
-}
-
-/// A store as the first release wrote it.
-pub(super) fn first_release(place: &Place, secret: &[u8]) -> BTreeMap<Key, Kept> {
-    let about = TableDefinition::<&str, &[u8]>::new("tom-store");
-    let records = TableDefinition::<&[u8], (u32, u64, u64, u64, &[u8])>::new("records");
-    let ends = TableDefinition::<(u64, &[u8]), ()>::new("ends");
-    let database = Database::create(place.path()).unwrap();
-    let write = database.begin_write().unwrap();
-    {
-        let mut about = write.open_table(about).unwrap();
-        about
-            .insert("version", 1_u64.to_le_bytes().as_slice())
-            .unwrap();
-        about
-            .insert("owner", owner().as_bytes().as_slice())
-            .unwrap();
-        let mut records = write.open_table(records).unwrap();
-        let key = [7; 17];
-        records
-            .insert(key.as_slice(), (3, 2_000_000_000, 5, 1_005, secret))
-            .unwrap();
-        let mut ends = write.open_table(ends).unwrap();
-        ends.insert((2_000_000_000, key.as_slice()), ()).unwrap();
-    }
-    write.commit().unwrap();
-    drop(database);
-    place.set_mode(0o600);
-    let kept = Kept {
-        version: 3,
-        end: Some(UnixTime::from_secs(2_000_000_000)),
-        place: 5,
-        since: UnixTime::from_secs(1_005),
-        bytes: secret.to_vec(),
-    };
-    BTreeMap::from([([7; 17], kept)])
 }

@@ -51,7 +51,7 @@ fn peek_at_store(path: &Path, owner: &PublicKey) -> Result<Decisions, Error> {
     };
     let head = match Head::examine(&file, owner).map_err(failed)? {
         Condition::Whole(head) => head,
-        // The stores of releases 0.1 and 0.2 have none.
+        // Only a log has decisions.
         Condition::Unknown => return Ok(Decisions::default()),
         Condition::Damaged | Condition::Foreign => return Err(unreadable()),
     };

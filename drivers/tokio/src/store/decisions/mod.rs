@@ -7,11 +7,9 @@
 //! |---|---|
 //! | `mod.rs` | which copy counts |
 //! | `second.rs` | the file with the second copy |
-//! | `copy.rs` | what becomes of the grants in a copied folder |
 //! | `backup.rs` | decisions for a backup, and from one |
 
 mod backup;
-mod copy;
 mod second;
 
 use std::io;
@@ -22,16 +20,13 @@ use tom_engine::sorted::LargeMap;
 use super::log::Log;
 use super::record::{Kept, Key};
 use super::repair::INCOMPLETE;
+use super::upgrade;
 pub(super) use backup::read_exported;
 pub use backup::{export_decisions, import_decisions};
-pub(super) use copy::GrantsOfCopy;
 pub(super) use second::SecondCopy;
 
 /// The key of the record that counts the commits with decisions.
 pub(super) const GENERATION: Key = [0xfc; 17];
-
-/// That record's version. Release 0.4 writes 1, and has promised that a copy keeps its grants. Spec DRV-36.
-const SHUTS_COPIES: u32 = 2;
 
 pub(super) type Records = LargeMap<Key, Kept>;
 
@@ -40,29 +35,21 @@ pub(super) const fn is_decision(key: &Key) -> bool {
 }
 
 pub(super) fn generation_record(generation: u64) -> Kept {
-    Kept {
-        version: SHUTS_COPIES,
-        ..Kept::lasting(generation.to_le_bytes().into())
-    }
+    Kept::lasting(generation.to_le_bytes().into())
 }
 
 /// The decisions in one file. The default stands for a file that does not exist.
 #[derive(Debug, Default)]
 pub(super) struct Decisions {
     pub(super) records: Records,
-    /// `None`: the file is new, or release 0.3 wrote it.
+    /// `None`: the file is missing, or no commit has been counted in it yet.
     pub(super) generation: Option<u64>,
     pub(super) is_damaged: bool,
-    /// Whether a release after 0.4 has made its last commit with decisions.
-    pub(super) shuts_copies: bool,
 }
 
 impl Decisions {
     pub(super) fn read(log: &mut Log) -> io::Result<Self> {
         let generation = log.get(&GENERATION)?;
-        let shuts_copies = generation
-            .as_ref()
-            .is_some_and(|it| it.version >= SHUTS_COPIES);
         let generation = generation.and_then(|kept| kept.bytes.try_into().ok());
         Ok(Self {
             records: log
@@ -70,7 +57,6 @@ impl Decisions {
                 .collect::<io::Result<_>>()?,
             generation: generation.map(u64::from_le_bytes),
             is_damaged: log.has(&INCOMPLETE),
-            shuts_copies,
         })
     }
 
@@ -82,7 +68,6 @@ impl Decisions {
 
     /// The decisions that count. They are damaged if neither copy is known to have all.
     pub(super) fn choose(in_store: &Self, second: &Self) -> Self {
-        // The store comes first, since release 0.3 changes it without counting.
         let whole = if in_store.outranks(second) {
             Some(in_store)
         } else {
@@ -93,15 +78,11 @@ impl Decisions {
             None if in_store.generation < second.generation => remains(in_store, second),
             None => remains(second, in_store),
         };
-        // Release 0.3 gave them an expiry, by which a wrong clock erased them.
-        for kept in records.values_mut() {
-            kept.end = None;
-        }
+        upgrade::lift_expiry(&mut records);
         Self {
             records,
             generation: in_store.generation.max(second.generation),
             is_damaged: whole.is_none(),
-            shuts_copies: whole.is_none_or(|whole| whole.shuts_copies),
         }
     }
 }
@@ -115,6 +96,6 @@ fn remains(older: &Decisions, newer: &Decisions) -> Records {
     records
 }
 
-fn doubt_grants(records: &mut Records) {
+pub(super) fn doubt_grants(records: &mut Records) {
     records.insert(StoreKey::DOUBT.0, Kept::lasting(Vec::new()));
 }

@@ -70,6 +70,12 @@ impl SecondCopy {
         }
     }
 
+    /// The file, open for writing, unless it is missing or damaged.
+    pub(in crate::store) fn into_log(mut self) -> Result<Option<Log>, Error> {
+        self.open()?;
+        Ok(self.log)
+    }
+
     fn open_whole(&mut self) -> io::Result<Option<Decisions>> {
         let file = disk::open(&self.path)?;
         let Condition::Whole(head) = Head::examine(&file, &self.owner)? else {

@@ -17,10 +17,13 @@ use std::path::PathBuf;
 use tom_core::entropy::{Drbg, Seed};
 use tom_core::time::UnixTime;
 
-use super::super::earlier;
-use super::super::file::File;
+use super::super::decisions::GENERATION;
+use super::super::file::{self, File};
+use super::super::files::Location;
 use super::super::record::{Change, Kept, Key};
-use super::super::testing::{Place, first_release, owner};
+use super::super::testing::{Place, owner};
+use super::super::upgrade::testing::{Writer, as_layout_3, first_release};
+use super::super::upgrade::upgrade;
 
 const SECTOR: usize = 512;
 /// The outcomes that are tried for each cut.
@@ -113,7 +116,7 @@ impl Disk {
         let (file, durable) = &self.files[&inode];
         let (written, mut left) = (contents(file), durable.clone());
         // That library syncs its files itself.
-        if written.starts_with(earlier::MAGIC) {
+        if written.starts_with(b"redb") {
             return written;
         }
         let between = (durable.len()
@@ -137,6 +140,7 @@ impl Disk {
 }
 
 fn open(place: &Place) -> File {
+    upgrade(&Location::with_file(place.path(), owner())).unwrap();
     File::open_or_make(place.path(), &owner()).unwrap()
 }
 
@@ -233,4 +237,17 @@ fn a_power_cut_during_an_upgrade_loses_nothing() {
         "power-upgrade-left",
         || open(&place),
     );
+}
+
+#[test]
+fn a_power_cut_during_the_upgrade_of_a_log_loses_nothing() {
+    let place = Place::new("power-log");
+    let mut file = open(&place);
+    let changes = [[7; 17], GENERATION].map(|key| (key, Some(kept(7, 8))));
+    file.write(&changes.into()).unwrap();
+    drop(file);
+    as_layout_3(&place, Writer::Release0_7);
+    let all = file::heads(&mut file::peek(place.path(), &owner()).unwrap()).unwrap();
+    let disk = &mut Some(Disk::new(&place, 4));
+    survives(disk, &all, &all, "power-log-left", || open(&place));
 }

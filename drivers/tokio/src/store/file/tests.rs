@@ -2,10 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use redb::{Database, ReadableDatabase, TableDefinition};
-
 use super::*;
-use crate::store::testing::{Place, first_release, owner};
+use crate::store::testing::{Place, owner};
 
 const NOW: UnixTime = UnixTime::from_secs(2_000_000_000);
 
@@ -147,39 +145,6 @@ fn a_store_behind_a_link_stays_there() {
 }
 
 #[test]
-fn a_store_of_the_first_release_opens_whole_and_is_encrypted_from_then_on() {
-    let (place, secret) = (Place::new("first"), b"the keys of a session, in the clear");
-    let all = first_release(&place, secret);
-    assert!(place.holds(secret));
-    // A kill during the rewrite leaves it unchanged.
-    let killed = place.copy("first-killed");
-    fs::write(beside(killed.path(), ".new"), "half a database").unwrap();
-    tom_host::new_private(&killed.keys()).unwrap();
-    for place in [place, killed] {
-        place.set_mode(0o600);
-        fs::hard_link(place.path(), place.path().with_file_name("backup")).unwrap();
-        let mut file = File::open_or_make(place.path(), &owner()).unwrap();
-        assert!(!file.copied);
-        assert_eq!(file.read().unwrap(), all);
-        // A backup that shares the file's blocks stays as it was.
-        assert!(place.holds(secret));
-        fs::remove_file(place.path().with_file_name("backup")).unwrap();
-        assert!(!place.holds(secret));
-        drop(file);
-        let mut file = File::open_or_make(place.path(), &owner()).unwrap();
-        assert_eq!(file.read().unwrap(), all);
-    }
-}
-
-#[test]
-fn a_store_that_an_earlier_release_has_open_is_left_to_it() {
-    let place = Place::new("first-in-use");
-    first_release(&place, b"");
-    let _running = Database::open(place.path()).unwrap();
-    assert!(refusal(place.path()).contains("another program uses"));
-}
-
-#[test]
 fn a_missing_or_wrong_key_is_told_apart_from_damage() {
     let (place, other) = (Place::new("keys"), Place::new("keys-other"));
     for place in [&place, &other] {
@@ -213,18 +178,6 @@ fn a_file_that_is_no_store_is_refused_and_left_alone() {
         assert!(refusal(place.path()).contains("no store"));
         assert_eq!(fs::read_to_string(place.path()).unwrap(), text);
     }
-    fs::remove_file(place.path()).unwrap();
-    let database = Database::create(place.path()).unwrap();
-    let write = database.begin_write().unwrap();
-    let table = TableDefinition::<&str, u64>::new("money");
-    write.open_table(table).unwrap().insert("mine", 7).unwrap();
-    write.commit().unwrap();
-    drop(database);
-    place.set_mode(0o600);
-    assert!(refusal(place.path()).contains("another program"));
-    let database = Database::open(place.path()).unwrap();
-    let table = database.begin_read().unwrap().open_table(table).unwrap();
-    assert_eq!(table.get("mine").unwrap().unwrap().value(), 7);
 }
 
 /// If the disk comes back without the file, durable data was lost. The store must not start afresh.
@@ -266,7 +219,7 @@ fn a_file_in_use_is_not_shared() {
 }
 
 #[test]
-fn a_newer_layout_and_an_old_format_are_refused_with_what_to_do() {
+fn a_newer_layout_is_refused_with_what_to_do() {
     let place = Place::new("versions");
     drop(File::open_or_make(place.path(), &owner()).unwrap());
     let mut newer = fs::read(place.path()).unwrap();
@@ -274,13 +227,6 @@ fn a_newer_layout_and_an_old_format_are_refused_with_what_to_do() {
     fs::write(place.path(), newer).unwrap();
     assert!(refusal(place.path()).contains("newer version"));
     assert!(refusal(place.path()).contains("update this program"));
-    fs::remove_file(place.path()).unwrap();
-    first_release(&place, b"");
-    // The version of the database's own format is at the start of both its commit slots.
-    let mut old = fs::read(place.path()).unwrap();
-    (old[64], old[192]) = (2, 2);
-    fs::write(place.path(), old).unwrap();
-    assert!(refusal(place.path()).contains("old format"));
 }
 
 /// Wherever the damage is, the file is either refused or complete. Nothing panics.

@@ -1,7 +1,5 @@
 #![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
 
-use std::collections::BTreeMap;
-
 use std::fs;
 use std::io::Write;
 use std::path::Path;
@@ -254,41 +252,15 @@ fn a_node_that_stores_only_decisions_leaves_the_news_of_a_copy_to_the_next() {
     }
 }
 
-/// Replaces each file with a copy of itself.
-fn copy_folder(place: &Place) {
-    for path in ["", SECOND].map(|suffix| beside(place.path(), suffix)) {
-        let copy = beside(&path, ".copy");
-        if fs::copy(&path, &copy).is_ok() {
-            fs::rename(copy, path).unwrap();
-        }
-    }
-}
-
 #[test]
 fn a_copy_shuts_its_grants_once_even_if_its_first_start_crashes() {
     for has_file in [true, false] {
         let place = Place::in_memory("copy-shuts");
         let location = location(&place, has_file);
         with_history(&location).close();
-        copy_folder(&place);
+        place.replace_with_copies();
         drop(Files::open(&location).unwrap());
         assert!(start(&location).0.contains_key(&DOUBT));
-        assert_eq!(Files::open(&location).unwrap().grants_of_copy, None);
-    }
-}
-
-#[test]
-fn a_copy_of_what_release_0_4_wrote_keeps_its_grants_and_a_later_one_does_not() {
-    let place = Place::in_memory("copy-keeps");
-    let location = location(&place, true);
-    let mut files = with_history(&location);
-    let generation = Kept::lasting(files.generation.to_le_bytes().into());
-    let as_of_0_4 = BTreeMap::from([(GENERATION, Some(generation))]);
-    files.file_mut().unwrap().write(&as_of_0_4).unwrap();
-    files.second.write(as_of_0_4).unwrap();
-    files.close();
-    for is_shut in [false, true] {
-        copy_folder(&place);
-        assert_eq!(start(&location).0.contains_key(&DOUBT), is_shut);
+        assert!(!Files::open(&location).unwrap().has_shut_grants);
     }
 }

@@ -9,12 +9,13 @@ use tom_core::identity::PublicKey;
 use super::super::disk;
 use super::super::original::Mark;
 use super::super::record::take;
+use super::super::upgrade::FIRST_LOG;
 use super::damaged;
 
 /// Later formats keep this and the version after it.
 pub(in crate::store) const MAGIC: &[u8; 9] = b"tom-store";
-/// The format that this program writes.
-pub(in crate::store) const VERSION: u64 = 3;
+/// The layout that this program writes.
+pub(in crate::store) const VERSION: u64 = 4;
 const CHECKSUM: usize = 32;
 pub(in crate::store) const LEN: usize = MAGIC.len() + 8 + 32 + 32 + 16 + 8 + CHECKSUM;
 
@@ -58,11 +59,12 @@ impl Head {
         let bytes = first_bytes(file)?;
         // A damaged magic or version shows in that the checksum fits the right ones.
         let rest = bytes.get(MAGIC.len() + 8..).unwrap_or_default();
-        let corrected = Self::parse(&[&MAGIC[..], &VERSION.to_le_bytes(), rest].concat());
+        let corrected = (FIRST_LOG..=VERSION)
+            .find_map(|version| Self::parse(&[&MAGIC[..], &version.to_le_bytes(), rest].concat()));
         let has_magic = bytes.starts_with(MAGIC) || MAGIC.starts_with(&bytes);
         Ok(match (Self::parse(&bytes), corrected) {
             (_, Some(head)) if head.owner != *owner.as_bytes() => Condition::Foreign,
-            (Some(head), Some(_)) if head.version == VERSION => Condition::Whole(head),
+            (Some(head), Some(right)) if head.version == right.version => Condition::Whole(head),
             (_, Some(_)) => Condition::Damaged,
             (Some(_), None) => Condition::Foreign,
             (None, None) if has_magic => Condition::Damaged,

@@ -434,11 +434,14 @@ impl Log {
         }
         self.file.set_len(self.len)?;
         self.zeroed = 0;
-        let head = Head {
+        self.write_head(Head {
             file,
             whole: self.len,
             ..self.head
-        };
+        })
+    }
+
+    pub(super) fn write_head(&mut self, head: Head) -> io::Result<()> {
         head.write(&self.file)?;
         self.head = head;
         Ok(())

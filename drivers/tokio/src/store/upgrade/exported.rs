@@ -10,9 +10,9 @@ use tom_engine::StoreKey;
 use tom_engine::api::Hex;
 use tom_host::Identity;
 
-use super::files::{Files, Location};
-use super::record::Key;
-use super::testing::Place;
+use crate::store::files::{Files, Location};
+use crate::store::record::Key;
+use crate::store::testing::Place;
 
 /// The store has some records of its own.
 fn is_for_the_engine(key: Key) -> bool {

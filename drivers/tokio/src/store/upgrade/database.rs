@@ -37,7 +37,7 @@ pub(super) struct Table {
 }
 
 #[derive(Debug)]
-pub(in crate::store) struct Database {
+pub(super) struct Database {
     file: File,
     page_size: u64,
     /// In pages: a region's header, and all of it.
