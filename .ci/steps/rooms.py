@@ -10,7 +10,7 @@ SOURCE = Path(__file__).resolve().parents[2] / "tom-engine/src"
 # A room may name those of earlier floors. spec/src/architecture.md shows them.
 FLOORS = [["ports"], ["streams"], ["directory"], ["services"], ["guard"], ["files"], ["groups", "topics"]]
 # What every room may name. These must name no room, or a cycle could pass through them.
-SHARED = {"api", "contacts", "context", "output", "sorted", "store_key", "wire"}
+SHARED = {"api", "contacts", "context", "output", "sorted", "store_key", "upgrade", "wire"}
 MAX_ENGINE_METHODS = 99
 
 

@@ -130,6 +130,7 @@ mod testing;
 #[cfg(test)]
 mod tests;
 mod topics;
+mod upgrade;
 #[doc(hidden)]
 pub mod web;
 #[doc(hidden)]

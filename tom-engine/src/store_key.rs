@@ -122,8 +122,7 @@ impl Kind {
 }
 
 impl StoreKey {
-    /// The key of the confirmed time. All other records are judged by it, so it sorts first. Earlier releases take it
-    /// for the id of a confirmed message.
+    /// The key of the confirmed time. All other records are judged by it, so it sorts first.
     pub(crate) const TIME: Self = Self([0; 17]);
 
     /// The same for a driver that stores only the core's records. Sessions are the first of those, and the key of a real

@@ -17,7 +17,6 @@ mod grant;
 mod groups;
 pub(crate) mod port;
 mod recipient;
-mod released;
 pub mod reply;
 pub mod request;
 #[cfg(feature = "schema")]

@@ -1,6 +1,5 @@
 //! Who is a contact: only the user's own act makes one. Spec PRT-13.
 
-mod earlier;
 mod pins;
 
 use alloc::vec::Vec;
@@ -14,9 +13,9 @@ use crate::output::Outputs;
 use crate::people::{AddressBook, StoredBook};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::store_key::{BadRecord, Kind};
+use crate::upgrade::Earlier;
 use crate::wire::Reader;
 use crate::wire::retirement::Statement;
-use earlier::Earlier;
 
 /// Beyond this many, the one that the user has turned to least recently is forgotten.
 const MAX_CONTACTS: usize = 4_096;
@@ -26,8 +25,6 @@ const MAX_PINS: usize = MAX_CONTACTS + 2 * AddressBook::CAPACITY;
 pub(crate) const MAX_RETIRED: usize = 2 * (MAX_CONTACTS + AddressBook::CAPACITY);
 /// This follows the key in the record of a contact that is pinned. Spec HYB-22.
 const PINNED: u8 = 1;
-/// Release 0.6 stored the pin of anybody else as a contact with this flag, which earlier releases do not read.
-const ONLY_PINNED: u8 = 2;
 
 #[derive(Debug)]
 pub(crate) struct ContactList {
@@ -220,20 +217,15 @@ impl ContactList {
         &mut self,
         kind: Kind,
         record: &[u8],
-        outputs: &mut Outputs,
     ) -> Result<(PublicKey, bool), BadRecord> {
         let mut reader = Reader(record);
         let peer = reader.key().ok_or(BadRecord)?;
-        let flag = reader.u8();
-        let is_pinned = kind == Kind::Pin || matches!(flag, Some(PINNED | ONLY_PINNED));
+        let is_pinned = kind == Kind::Pin || reader.u8() == Some(PINNED);
         if is_pinned {
             self.pinned.insert(peer);
         }
         self.earlier = None;
-        if flag == Some(ONLY_PINNED) {
-            self.store(peer, outputs);
-            outputs.unstore(Kind::Contact.key(peer.as_bytes()));
-        } else if kind == Kind::Contact {
+        if kind == Kind::Contact {
             self.insert(peer);
         }
         Ok((peer, is_pinned))

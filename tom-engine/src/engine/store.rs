@@ -8,7 +8,7 @@ use super::Engine;
 use crate::messenger::Proof;
 use crate::pacing::Counted;
 use crate::store_key::{BadRecord, Kind};
-use crate::{FileAnswer, FileError, HAS_STREAMS, StoreKey};
+use crate::{FileAnswer, FileError, HAS_STREAMS, StoreKey, upgrade};
 
 impl<K: Keys> Engine<K> {
     /// Whether the node stores messages and sessions.
@@ -55,9 +55,15 @@ impl<K: Keys> Engine<K> {
         if !is_in_turn {
             return Err(Refusal::Misuse(Misuse::OutOfOrder));
         }
-        match Kind::of(key) {
-            Some(kind) => self.restore_own(kind, key, bytes)?,
-            None => self.messenger.restore(key, version, bytes, age)?,
+        let base = &mut self.messenger.base;
+        let upgraded = upgrade::record(key, bytes, base.time(), &mut base.outputs);
+        let (new_key, bytes) = match &upgraded {
+            Some((new_key, bytes)) => (*new_key, bytes.as_slice()),
+            None => (key, bytes),
+        };
+        match Kind::of(new_key) {
+            Some(kind) => self.restore_own(kind, new_key, bytes)?,
+            None => self.messenger.restore(new_key, version, bytes, age)?,
         }
         self.messenger.records.note_restored(key);
         Ok(())

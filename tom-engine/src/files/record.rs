@@ -108,16 +108,12 @@ impl Transfer {
         } else {
             Side::Receiving(read_sink(&mut reader, contents.shape())?)
         };
-        // The records of release 0.4 end here.
-        let code = match reader.u8() {
-            Some(cause) => CAUSES.get(usize::from(cause)).copied(),
-            None => Code::of_released(&error),
-        };
+        let code = CAUSES.get(usize::from(reader.u8()?)).copied();
         let cause = Cause::new(code.unwrap_or(Code::Failed), error);
         Some(Self {
-            sent: reader.u64().map_or(moved, UnixTime::from_secs),
-            place: reader.u32().unwrap_or_default(),
-            more: reader.u32().unwrap_or_default(),
+            sent: UnixTime::from_secs(reader.u64()?),
+            place: reader.u32()?,
+            more: reader.u32()?,
             offer_message: reader.array().map(Reference),
             number,
             error: Some(cause).filter(|cause| !cause.text.is_empty()),
@@ -162,10 +158,9 @@ fn read_source(reader: &mut Reader<'_>, state: State, shape: Shape) -> Option<So
 
 fn read_sink(reader: &mut Reader<'_>, shape: Shape) -> Option<Sink> {
     let durable = reader.u64()?;
-    // The records of release 0.3 end here.
     let naming = Naming {
-        may_rename: reader.flag().unwrap_or_default(),
-        given_up: reader.u32().unwrap_or_default(),
+        may_rename: reader.flag()?,
+        given_up: reader.u32()?,
     };
     let mut sink = Sink::resuming_at(durable, naming);
     sink.is_restored = true;

@@ -152,8 +152,7 @@ fn read_invited(reader: &mut Reader<'_>) -> Option<Invited> {
     Some(Invited {
         stay: reader.u32()?,
         until: read_time(reader)?,
-        // A record of release 0.3 ends before this.
-        is_dropped: reader.flag().unwrap_or(false),
+        is_dropped: reader.flag()?,
     })
 }
 

@@ -27,7 +27,7 @@ pub struct Contacts {
     peers: Vec<Peer>,
     /// The number of friends. They come first.
     friends: usize,
-    /// Empty if the node has not served. `None`: an earlier release has written the text.
+    /// Empty if the node has not served. `None`: that is not known.
     served_at: Option<Vec<SocketAddr>>,
     changed: bool,
 }

@@ -17,7 +17,7 @@ use crate::wire::Reader;
 /// The oldest ids are evicted.
 const CAPACITY: usize = 65_536;
 
-/// What the record of a confirmed message says. Those of releases 0.1 to 0.6 are empty.
+/// What the record of a confirmed message says.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Confirmation {
     pub(super) id: [u8; 16],

@@ -23,9 +23,9 @@ use crate::store_key::BadRecord;
 use crate::{Config, Output, Port, StoreKey};
 
 /// The first byte of the key of a confirmed message. Kinds of the core's records begin at 1.
-pub(super) const CONFIRMED: u8 = 0;
+pub(crate) const CONFIRMED: u8 = 0;
 /// No copy of a message comes later: it lives for 24 hours, and two clocks may be off by one each.
-const CONFIRMED_LIFETIME: Span = Span::from_secs(26 * 3_600);
+pub(crate) const CONFIRMED_LIFETIME: Span = Span::from_secs(26 * 3_600);
 /// The most answers that wait until all records are restored: twice the core's longest output queue.
 const MAX_DEFERRED: usize = 16_384;
 /// The most records of one sort that are removed at a time because they have ended.
@@ -265,13 +265,8 @@ impl Records {
         id: [u8; 16],
         version: u32,
         record: &[u8],
-        time: UnixTime,
     ) -> Result<(), BadRecord> {
-        let confirmation = Confirmation::read(id, record).unwrap_or(Confirmation {
-            id,
-            end: time.plus(CONFIRMED_LIFETIME),
-            port: Port::default(),
-        });
+        let confirmation = Confirmation::read(id, record).ok_or(BadRecord)?;
         let confirmed = self.confirmed.as_mut().ok_or(BadRecord)?;
         confirmed.restore(version, confirmation)
     }

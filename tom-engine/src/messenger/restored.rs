@@ -17,7 +17,7 @@ pub(super) struct Arrival {
 pub(super) struct RestoredInbox {
     /// The versions of the records that the core has taken but not delivered yet. They grow in the order of arrival.
     versions: SortedMap<[u8; 16], u32>,
-    /// By version. Earlier releases gave all the same, and these stay as they came.
+    /// By version. Those with the same one stay as they came.
     waiting: SortedMap<(u32, usize), Arrival>,
 }
 

@@ -27,8 +27,7 @@ impl<K: Keys> Messenger<K> {
             return Ok(self.base.restore_time(bytes)?);
         }
         if kind == CONFIRMED {
-            let time = self.base.time();
-            return Ok(self.records.restore_confirmed(id, version, bytes, time)?);
+            return Ok(self.records.restore_confirmed(id, version, bytes)?);
         }
         self.records
             .replay_confirmed(&mut self.base, &mut self.arrivals);
@@ -85,9 +84,7 @@ impl<K: Keys> Messenger<K> {
 
     /// Reads back a contact or a pin. The core has had all its records by now. Spec HYB-22.
     pub(crate) fn restore_contact(&mut self, kind: Kind, record: &[u8]) -> Result<(), BadRecord> {
-        let (peer, was_pinned) = self
-            .contacts
-            .restore(kind, record, &mut self.base.outputs)?;
+        let (peer, was_pinned) = self.contacts.restore(kind, record)?;
         if !was_pinned {
             return Ok(());
         }

@@ -24,7 +24,7 @@ pub(crate) use shares::Shares;
 
 const MAX_PORTS: usize = 256;
 const MAX_BLOCKED: usize = 16_384;
-/// The bits of a port's record. Release 0.3 refuses a record with the second, so that port stays closed there.
+/// The bits of a port's record.
 const PUBLIC: u8 = 1;
 const REQUIRES_HYBRID: u8 = 2;
 

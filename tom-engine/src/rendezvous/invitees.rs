@@ -13,13 +13,13 @@ const SHARE_OF_TICKET: usize = 32;
 const STALE_AFTER: u32 = 26;
 
 /// Tells a node's tickets apart.
-pub(super) type TicketName = [u8; 4];
+pub(crate) type TicketName = [u8; 4];
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Invitee {
     pub(super) peer: PublicKey,
     pub(super) ticket: TicketName,
-    /// That of its last link. 0: release 0.6 has not stored it.
+    /// That of its last link. 0: it is not known, and counts from the next review.
     pub(super) week: u32,
 }
 

@@ -10,7 +10,7 @@ mod punch;
 mod record;
 mod status;
 mod task;
-mod tickets;
+pub(crate) mod tickets;
 mod whereabouts;
 
 use alloc::vec::Vec;

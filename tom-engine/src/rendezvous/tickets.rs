@@ -34,12 +34,11 @@ const LINKED_KNOCK_PAUSE: Span = Span::from_secs(20);
 const LONGEST_KNOCK_PAUSE: Span = Span::from_secs(600);
 const SILENT_PAUSE: Span = Span::from_secs(5);
 const KNOCKS_WHILE_LINKED: u8 = 2;
-/// The first byte of each entry in the record.
-const ISSUED: u8 = 1;
-const HELD: u8 = 2;
-const INVITEE_OF_0_6: u8 = 3;
-const INVITEE: u8 = 4;
-const USER: u8 = 5;
+/// The first byte of each entry in the record. 3 is taken by `upgrade`.
+pub(crate) const ISSUED: u8 = 1;
+pub(crate) const HELD: u8 = 2;
+pub(crate) const INVITEE: u8 = 4;
+pub(crate) const USER: u8 = 5;
 /// Such an entry has its first byte, the ticket and the expiry.
 const ISSUED_LEN: usize = 1 + 32 + 8;
 
@@ -184,7 +183,7 @@ pub(super) fn push_bounded<T>(list: &mut Vec<T>, capacity: usize, item: T) {
     list.push(item);
 }
 
-pub(super) fn name_of(ticket: &PublicKey) -> TicketName {
+pub(crate) fn name_of(ticket: &PublicKey) -> TicketName {
     crate::wire::prefix(ticket.as_bytes())
 }
 
@@ -335,7 +334,6 @@ impl Tickets {
             record.extend(invitee.ticket);
             record.extend(invitee.week.to_le_bytes());
         }
-        // Release 0.6 reads up to the first kind of entry that it does not know.
         for issued in &self.issued {
             for user in &issued.users {
                 record.push(USER);
@@ -373,17 +371,6 @@ impl Tickets {
                 if self.held.iter().all(|held| held.maker != maker) {
                     push_bounded(&mut self.held, MAX_HELD, Held::new(maker, key, expiry, now));
                 }
-            }
-            INVITEE_OF_0_6 => {
-                // It may have come with any of them. Spec RDV-20.
-                for issued in &mut self.issued {
-                    issued.note_user(key);
-                }
-                self.invitees.admit(Invitee {
-                    peer: key,
-                    ticket: TicketName::default(),
-                    week: 0,
-                });
             }
             INVITEE => self.invitees.admit(Invitee {
                 peer: key,

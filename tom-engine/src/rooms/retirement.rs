@@ -51,7 +51,7 @@ impl Rooms {
         if cx.contacts().retired.contains_key(&key) {
             return;
         }
-        // An earlier release reads this record as a block. Its `unblock` removes another key, and so misses it.
+        // It is stored among the blocks, but under another key than a block of that address, which `unblock` removes.
         let record = statement.to_bytes();
         cx.store(Kind::Blocked.key(&record), record);
         cx.note_retired(statement);

@@ -13,6 +13,7 @@ use crate::ports::Ports;
 use crate::sorted::SortedMap;
 use crate::store_key::{BadRecord, Kind};
 use crate::streams::Reason;
+use crate::upgrade::EVERY_LINK;
 use crate::wire::grant::{Grant, Link, Scope};
 use crate::wire::{Hash, Reader, hash, put_counted};
 
@@ -24,8 +25,6 @@ pub(super) const MAX_ISSUED: usize = 1_024;
 const MAX_REVOKED: usize = 4_096;
 /// The most links below one first link that are revoked one by one.
 const MAX_REVOKED_BELOW: usize = 16;
-/// Release 0.3 revoked under this id the grants of every issuer that expire no later.
-const EVERY_LINK: Hash = [0; 32];
 
 /// Revoking this id revokes every grant of the issuer that expires no later.
 fn every_link_of(issuer: &PublicKey) -> Hash {
@@ -37,7 +36,7 @@ struct Revoked {
     /// The id of the link that the issuer has signed.
     first: Hash,
     expiry: u32,
-    /// The issuer, if that is another node. Records of release 0.3 do not say.
+    /// The issuer, if that is known to be another node.
     owner: Option<PublicKey>,
 }
 

@@ -9,6 +9,7 @@ use zeroize::Zeroizing;
 
 use super::SpoolLimits;
 use crate::output::Outputs;
+use crate::upgrade::UNORDERED;
 use crate::{Output, Port, StoreKey};
 
 const MAX_PARTIES: usize = 1_024;
@@ -16,8 +17,6 @@ const MAX_PARTIES: usize = 1_024;
 const AHEAD_MESSAGES: usize = 64;
 const AHEAD_BYTES: u32 = 128 << 10;
 pub(super) const ALL_AHEAD_BYTES: u64 = 4 << 20;
-/// Releases up to 0.6 gave every record this version. Their drivers restore in the order of writing.
-const UNORDERED: u32 = 1;
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Usage {

@@ -2,7 +2,6 @@
 
 use super::*;
 use crate::api::{Hex, request};
-use crate::store_key::Kind;
 
 const ANN: u8 = 1;
 const EVE: u8 = 2;
@@ -85,24 +84,5 @@ fn an_automatic_message_to_an_invite_arrives_and_makes_no_contact() {
         assert_eq!(lets_eve_in(&mut net), !automatic);
         start_ann(&mut net);
         assert_eq!(lets_eve_in(&mut net), !automatic);
-    }
-}
-
-/// HYB-22. Releases up to 0.5 take every record of the contacts' kind for a contact.
-#[test]
-fn a_pin_that_was_stored_among_the_contacts_moves_out() {
-    let eve = key(EVE);
-    let [old, new] = [Kind::Contact, Kind::Pin].map(|kind| kind.key(eve.as_bytes()));
-    let record = [&eve.as_bytes()[..], &[2]].concat();
-    let mut net = Net::new();
-    net.disks.insert(ANN, [(old, (0, 1, record))].into());
-    for _ in 0..2 {
-        super::restarts::start(&mut net, ANN);
-        let ann = net.host(ANN);
-        assert!(ann.engine.core().pair_status(&eve).unwrap().is_pinned);
-        assert!(ann.disk.contains_key(&new) && !ann.disk.contains_key(&old));
-        assert!(!ann.engine.messenger.contacts.has(&eve));
-        // As in a backup.
-        ann.disk.retain(|key, _| key.is_decision());
     }
 }

@@ -299,7 +299,7 @@ fn a_recall_stays_open_if_the_store_does_not_say_who_holds_the_message() {
     let id = net.send(ANN, BEN, b"regret");
     net.run(20);
     net.stop(ANN);
-    // Release 0.6 has stored no such list.
+    // The store has no such list.
     net.disks
         .get_mut(&ANN)
         .unwrap()

@@ -28,6 +28,7 @@ mod sent_again;
 mod shares;
 mod streams;
 mod topics;
+mod upgrade;
 mod waits;
 mod window;
 

@@ -84,7 +84,7 @@ fn a_retired_key_stays_shut_out_through_a_block_a_restart_and_a_backup() {
 }
 
 #[test]
-fn the_unblock_of_an_earlier_release_does_not_remove_a_retirement() {
+fn a_retirement_outlasts_the_record_of_a_block() {
     let mut net = friends();
     net.ok(FRIEND, request::Block::new(address(STOLEN)));
     net.ok(FRIEND, retire(STOLEN, &[]));

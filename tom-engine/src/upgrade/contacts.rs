@@ -42,7 +42,7 @@ impl Earlier {
     }
 
     /// A recipient that the engine had a reason to write to counts only if it is a friend.
-    pub(super) fn contacts(
+    pub(crate) fn contacts(
         mut self,
         engine_writes_to: &dyn Fn(&PublicKey) -> bool,
     ) -> Vec<PublicKey> {
