@@ -3,6 +3,7 @@
 //! Of the store it has only the decisions: an old copy of the rest would use keys twice.
 
 mod sealed;
+mod upgrade;
 
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
@@ -23,7 +24,7 @@ use sealed::{Files, Key, Salt, Sealed};
 const MAX_LEN: u64 = 512 << 20;
 /// Its presence says that the folder was locked.
 const LOCKED: &str = "locked";
-/// The name of the store's decisions. A backup of release 0.3 has none.
+/// The name of the store's decisions.
 const DECISIONS: &str = "decisions";
 const IDENTITY: &str = "identity";
 /// The identity comes last, so that a restore that was cut short can be repeated.
@@ -98,7 +99,9 @@ fn unseal(
     let sealed = Sealed::parse(backup).ok_or(WrongInput(foreign.into()))?;
     let key = key(sealed.salt)?;
     let wrong = "the passphrase is wrong, or the backup is damaged";
-    Ok(sealed.open(&key).ok_or(WrongInput(wrong.into()))?)
+    let mut files = sealed.open(&key).ok_or(WrongInput(wrong.into()))?;
+    upgrade::upgrade(&mut files);
+    Ok(files)
 }
 
 pub(crate) fn save(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
@@ -248,8 +251,7 @@ pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> 
     if let Some(hex) = files.get(config::FILE) {
         config::privacy::make_way_for(&dir, &say::unhex(hex).map_err(WrongInput)?)?;
     }
-    let decisions = files.get(DECISIONS).map_or("", String::as_str);
-    let decisions = say::unhex(decisions).map_err(WrongInput)?;
+    let decisions = say::unhex(&files[DECISIONS]).map_err(WrongInput)?;
     tom::store::import_decisions(&store(&dir), &address, &decisions)?;
     // The identity of a locked folder never reaches the disk in the clear.
     let is_locked = files.contains_key(LOCKED);
@@ -267,17 +269,10 @@ pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> 
         let text = "the folder is locked again, now with the backup's passphrase";
         say::note(json!({ "locked": true }), text);
     }
-    let missing = if files.contains_key(DECISIONS) {
-        "what you blocked, revoked or closed after this backup is not in it, nor is a later retirement; of earlier invites, only those that \
-         `tom invites` lists still find you through the DHT"
-    } else {
-        "this backup is of release 0.3, and has no blocks, revocations, ports or groups"
-    };
-    let text = format!(
-        "{missing}. Earlier grants stay shut: once the node runs, look at `tom grants`, revoke what you had \
-         revoked, and run `tom grants --confirm`"
-    );
-    say::note(json!({ "doubts_grants": true }), &text);
+    let text = "what you blocked, revoked or closed after this backup is not in it, nor is a later retirement; of earlier \
+                invites, only those that `tom invites` lists still find you through the DHT. Earlier grants stay shut: \
+                once the node runs, look at `tom grants`, revoke what you had revoked, and run `tom grants --confirm`";
+    say::note(json!({ "doubts_grants": true }), text);
     let text =
         format!("restored {address}; run `tom stop` on the old machine, then `tom node` here");
     common.report(json!({ "address": address.to_string() }), text);
