@@ -2,21 +2,23 @@
 
 import { type api, CodedError, type Tom } from "tom-sdk";
 
-/** Release 0.4 kept both in localStorage. A private name stays there if it is a group's, or the node cannot take it. */
+import { forgetOldMark, upgradeAddressBook } from "./upgrade.js";
+
+/** A private name is in localStorage if it is a group's, or the node has refused it. */
 const PETNAME = "petname of ";
-const VERIFIED = "verified ";
 
 export const isAddress = (id: string) => id.startsWith("tom1");
 
 export class AddressBook {
   people = new Map<string, api.Person>();
-  #hasMigrated = false;
+  #isUpgraded = false;
 
   constructor(private readonly tom: Tom) {}
 
   /** Reads the book, and the marks of these addresses. */
   async load(also: string[]): Promise<void> {
-    if (!this.#hasMigrated) await this.#migrate();
+    if (!this.#isUpgraded) await upgradeAddressBook(this);
+    this.#isUpgraded = true;
     const people = await this.tom.request({ do: "people", also });
     this.people = new Map(people.map((person) => [person.address, person]));
   }
@@ -32,12 +34,12 @@ export class AddressBook {
   }
 
   isVerified(address: string): boolean {
-    return this.people.get(address)?.verified || localStorage.getItem(VERIFIED + address) !== null;
+    return this.people.get(address)?.verified ?? false;
   }
 
   async setVerified(address: string, verified: boolean): Promise<void> {
     this.people.set(address, await this.tom.request({ do: "set_verified", address, verified }));
-    localStorage.removeItem(VERIFIED + address);
+    forgetOldMark(address);
   }
 
   async #rename(address: string, name: string): Promise<void> {
@@ -49,17 +51,5 @@ export class AddressBook {
     for (const earlier of people.find((person) => person.address === address)?.names ?? []) {
       if (earlier !== name) this.people.set(address, await this.tom.request({ do: "remove_name", name: earlier }));
     }
-  }
-
-  async #migrate(): Promise<void> {
-    for (const [key, value] of Object.entries(localStorage)) {
-      try {
-        if (key.startsWith(VERIFIED)) await this.setVerified(key.slice(VERIFIED.length), true);
-        if (key.startsWith(PETNAME)) await this.setPetname(key.slice(PETNAME.length), value);
-      } catch (error) {
-        if (!(error instanceof CodedError)) throw error;
-      }
-    }
-    this.#hasMigrated = true;
   }
 }

@@ -3,6 +3,7 @@
 import type { api, Message, Post, Tom } from "tom-sdk";
 import { coalesced } from "../coalesced.js";
 import { patiently } from "../patiently.js";
+import { takeOldSeenCount } from "../upgrade.js";
 import { type Entry, isProven, keyOf, LIFE_MS, type State } from "./entry.js";
 import type { History, NewEntry } from "./history.js";
 
@@ -197,9 +198,7 @@ export class Recorder {
 
   async #follow(group: string): Promise<void> {
     this.#followed.add(group);
-    // The page of release 0.3 kept no posts, and counted those that were read.
-    let seen = Number(localStorage.getItem(`seen in ${group}`));
-    localStorage.removeItem(`seen in ${group}`);
+    let seen = takeOldSeenCount(group);
     try {
       for await (const post of this.tom.group(group).posts()) {
         const entry = this.#entryOf(group, post);
