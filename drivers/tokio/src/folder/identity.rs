@@ -19,7 +19,6 @@ use crate::store::cipher::Cipher;
 
 pub(super) const FILE: &str = "identity";
 const MAGIC: &str = "tom-identity-locked-";
-/// Release 0.4 wrote 1, and its folders may lack `config.toml`.
 const VERSION: u8 = 2;
 /// No more than this is read from the file.
 const MAX_LEN: usize = 4 << 10;
@@ -73,7 +72,7 @@ impl Secrets {
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct LockedIdentity {
-    version: u8,
+    pub(super) version: u8,
     address: Address,
     key_id: KeyId,
     salt: Salt,
@@ -135,8 +134,16 @@ impl LockedIdentity {
 
     /// The text of the file that holds these secrets.
     pub(super) fn seal(secrets: &Secrets, passphrase: &PassphraseKey) -> io::Result<String> {
+        Self::seal_as(VERSION, secrets, passphrase)
+    }
+
+    pub(super) fn seal_as(
+        version: u8,
+        secrets: &Secrets,
+        passphrase: &PassphraseKey,
+    ) -> io::Result<String> {
         let mut locked = Self {
-            version: VERSION,
+            version,
             address: secrets.identity.address(),
             key_id: secrets.keys().id(),
             salt: passphrase.salt,
@@ -155,12 +162,6 @@ impl LockedIdentity {
         let plain = Zeroizing::new(cipher.open(self.head().as_bytes(), &self.sealed)?);
         let (folder_key, text) = plain.split_first_chunk()?;
         Secrets::new(Key::new(*folder_key), str::from_utf8(text).ok()?)
-    }
-
-    #[doc(hidden)]
-    #[must_use]
-    pub const fn needs_settings(&self) -> bool {
-        self.version >= VERSION
     }
 
     /// The address, which needs no passphrase.

@@ -13,7 +13,7 @@ use tom_host::{Identity, beside, random};
 use zeroize::Zeroizing;
 
 use super::identity::{FILE as IDENTITY, LockedIdentity, PassphraseKey, Secrets};
-use super::{SEALED_FILES, sealed};
+use super::{SEALED_FILES, sealed, upgrade};
 use crate::builder::identity::{IdentityLock, try_lock};
 use crate::lock::Locked;
 use crate::store::binding::{self, Form};
@@ -223,7 +223,7 @@ pub fn verify(dir: &Path) -> Result<(), LockError> {
         }
         return Err(refused(&dir.join(first), why));
     }
-    if locked.needs_settings() && !has_settings(dir) {
+    if !has_settings(dir) && !upgrade::may_lack_settings(&locked) {
         let why = "is missing from its locked folder, and may have protected your privacy. Put it back, or run \
                    `tom lock --import` and then check `tom config`";
         return Err(refused(&dir.join(SETTINGS), why));

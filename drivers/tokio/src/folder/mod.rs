@@ -13,12 +13,14 @@
 //! | `keys.rs` | the keys that this process has been given |
 //! | `locking.rs` | locking a folder, changing its passphrase, and undoing the lock |
 //! | `turn.rs` | one writer at a time |
+//! | `upgrade.rs` | converts the lock of an earlier release |
 
 mod identity;
 mod keys;
 mod locking;
 mod sealed;
 mod turn;
+mod upgrade;
 
 use std::borrow::Cow;
 use std::path::Path;
@@ -35,6 +37,7 @@ pub use locking::{
     undo, verify,
 };
 pub use turn::{Turn, take_turn};
+pub use upgrade::upgrade_lock;
 
 /// The files besides identity and store that hold the user's text, or say whom the user knows.
 pub const SEALED_FILES: [&str; 9] = [

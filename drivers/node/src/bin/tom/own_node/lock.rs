@@ -22,7 +22,7 @@ use crate::shared::{Common, DONE, WrongInput, config};
                   commands need none, except on Windows. Nobody can recover a lost passphrase."
 )]
 pub(crate) struct LockArgs {
-    /// Change the passphrase. This also gives a folder that release 0.4 has locked the guard for its settings
+    /// Change the passphrase
     #[arg(long, group = "action")]
     change: bool,
     /// Decrypt the folder for good

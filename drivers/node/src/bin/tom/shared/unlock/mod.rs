@@ -14,8 +14,9 @@ use tom::flavour::ROUTER;
 use tom::folder::{self, LockError, LockedIdentity, PassphraseKey};
 use zeroize::Zeroizing;
 
+use crate::shared::output::say;
 use crate::shared::unlock::passphrase::Passphrase;
-use crate::shared::{Common, WrongInput};
+use crate::shared::{Common, WrongInput, config};
 pub(crate) use key_socket::KeySocket;
 
 const OTHER_WAYS: &str = "--unlock-command, TOM_UNLOCK_COMMAND or TOM_PASSPHRASE";
@@ -103,12 +104,16 @@ impl<'a> Source<'a> {
         Ok(Opened { key, identity_text })
     }
 
-    /// Lets this process use at least the files besides identity and store.
-    pub(crate) fn open_files(&self, dir: &Path, locked: &LockedIdentity) -> anyhow::Result<()> {
-        if !key_socket::fetch(dir).is_some_and(|key| locked.open_files(&key)) {
-            self.open(dir, locked)?;
+    /// Lets this process use at least the files besides identity and store. `None`: a running node has let it in.
+    pub(crate) fn open_files(
+        &self,
+        dir: &Path,
+        locked: &LockedIdentity,
+    ) -> anyhow::Result<Option<Opened>> {
+        if key_socket::fetch(dir).is_some_and(|key| locked.open_files(&key)) {
+            return Ok(None);
         }
-        Ok(())
+        self.open(dir, locked).map(Some)
     }
 }
 
@@ -147,12 +152,19 @@ pub(crate) fn open_for(common: &Common) -> anyhow::Result<()> {
     if needs_key && let Some(locked) = locked_identity(&dir)? {
         // An assistant's window may hide the terminal that it has left to its servers.
         let may_ask = name != "mcp";
-        Source::new(common, may_ask).open_files(&dir, &locked)?;
+        let opened = Source::new(common, may_ask).open_files(&dir, &locked)?;
         folder::verify(&dir)?;
-        if name == "node" && !locked.needs_settings() {
-            let text = "release 0.4 has locked this folder, so the removal of its settings would go unnoticed; \
-                        `tom lock --change` mends that, and may keep the passphrase";
-            crate::shared::output::say::note(serde_json::json!({ "lock": "outdated" }), text);
+        if let Some(Opened { key, .. }) = opened {
+            // The upgrade would make an empty file in place of missing settings.
+            config::privacy::put_back(common)?;
+            if let Err(error) = folder::upgrade_lock(&dir, &locked, &key)
+                && name == "node"
+            {
+                let text = format!(
+                    "this folder keeps its old lock, with which the removal of its settings would go unnoticed: {error}"
+                );
+                say::note(serde_json::json!({ "lock": "outdated" }), &text);
+            }
         }
     }
     Ok(())
