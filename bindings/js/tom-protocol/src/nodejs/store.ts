@@ -117,7 +117,7 @@ class FileStore implements Store {
 /** The command `tom` keeps its identity in another form, so a store beside that would get a second one. */
 async function refuseNativeFolder(folder: string): Promise<void> {
   const names: string[] = await readdir(folder).catch(() => []);
-  // Release 0.3 did not refuse, and what it has stored must still open.
+  // What is stored there already must still open.
   if (names.includes("records")) return;
   const identity = await readFile(join(folder, "identity"), "utf8").catch(() => "");
   if (!identity.startsWith("tom-identity-") && !names.includes("store.decisions")) return;

@@ -13,6 +13,7 @@ use tom_host::{AddressKind, may_be_dialled};
 use super::client::lock;
 use super::krpc::Node;
 use super::search::has_valid_id;
+use super::upgrade::EARLIER_ROUTERS;
 
 /// The first three answered in May 2026 (qBittorrent's pull request 24296).
 const DEFAULT_ROUTERS: [&str; 4] = [
@@ -21,9 +22,6 @@ const DEFAULT_ROUTERS: [&str; 4] = [
     "router.bt.ouinet.work:6881",
     "relay.pkarr.org:6881",
 ];
-/// Those of release 0.6, whose file has nodes of the same DHT.
-const EARLIER_ROUTERS: &str = "router.bittorrent.com:6881 dht.transmissionbt.com:6881 dht.libtorrent.org:25401 \
-                               relay.pkarr.org:6881";
 const ADDRESSES_PER_ROUTER: usize = 8;
 const MAX_NODES: usize = 512;
 const MAX_REMEMBERED: usize = 32;

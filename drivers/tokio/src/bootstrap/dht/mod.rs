@@ -6,7 +6,7 @@
 //! | `directory.rs` | the records of `--public` |
 //! | `lookup.rs`, `search.rs` | finding an item's nodes, and whom to believe |
 //! | `client.rs`, `krpc.rs` | queries and replies, and their bytes |
-//! | `known.rs` | the ways in, and the file `dht` |
+//! | `known.rs`, `upgrade.rs` | the ways in, and the file `dht` |
 
 mod board;
 mod client;
@@ -15,6 +15,7 @@ mod known;
 mod krpc;
 mod lookup;
 mod search;
+mod upgrade;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
