@@ -10,7 +10,7 @@ use std::time::Duration;
 pub(super) const LOCK_FILE: &str = "writing.lock";
 /// Ten seconds in all. A writer needs milliseconds, and one that has been suspended must not stop the node.
 const LOOKS: u32 = 2_000;
-/// Release 0.6 locks the folder itself. Whoever has that for longer than this many looks is a script, and no writer.
+/// An older writer locks the folder itself. Whoever has that for longer than this many looks is a script.
 const LOOKS_AT_FOLDER: u32 = 100;
 const LOOK_AGAIN: Duration = Duration::from_millis(5);
 

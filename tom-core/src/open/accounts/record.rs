@@ -1,11 +1,10 @@
 //! The one record that holds the accounts over a restart. Spec ACC-9.
 //!
 //! `hour 4 | took 1 | gave 1 | (handle 8 | took 1 | gave 1 | hours 1 | absent 2)*`. An amount is stored as its
-//! number of binary digits. Once probation is over, the account's work is added to `hours`. Releases up to 0.5 ignore
-//! that excess.
+//! number of binary digits. Once probation is over, the account's work is added to `hours`.
 //!
 //! The last row has the node's exact totals in place of a handle. It looks like an account that has been absent for too
-//! long, so release 0.4 skips it. Spec MRT-9.
+//! long. Spec MRT-9.
 
 use super::ledger::{Account, Amounts, MAX_WORK, PROBATION};
 use super::{Accounts, HOUR};
