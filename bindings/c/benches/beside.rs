@@ -14,10 +14,12 @@ use std::hint::black_box;
 use std::ptr::{null, null_mut};
 
 use tom_c::*;
-use tom_core::api::{Event, MessageState, Outgoing};
+use tom_core::api::{MessageState, Outgoing};
 use tom_core::entropy::Seed;
 use tom_core::time::Instant;
-use tom_embed::{Engine, Identity, Options, Output};
+use tom_embed::tom_engine::Output;
+use tom_embed::tom_engine::api::{Event, State};
+use tom_embed::{Engine, Identity, Options, id_bytes};
 
 const PAYLOAD: [u8; 200] = [7; 200];
 const UNIX_MS: i64 = 1_800_000_000_000;
@@ -67,22 +69,20 @@ impl Pair for Rust {
         self.0[0].send(at(now), message).unwrap();
     }
 
-    fn poll(&mut self, now: u32, end: usize, buf: &mut [u8]) -> Option<Polled> {
+    fn poll(&mut self, now: u32, end: usize, _: &mut [u8]) -> Option<Polled> {
         match self.0[end].poll()? {
-            (Output::Packet { to }, bytes) => {
-                let packet = &mut buf[..bytes.len()];
-                packet.copy_from_slice(bytes);
-                self.0[1 - end].packet(at(now), to, packet).unwrap();
+            tom_embed::Polled::Packet(to, mut bytes) => {
+                self.0[1 - end].packet(at(now), to, &mut bytes).unwrap();
             }
-            (Output::Message { id, .. }, _) => self.0[end].done(at(now), id).unwrap(),
-            (
-                Output::Event(Event::Message {
-                    state: MessageState::Delivered,
-                    ..
-                }),
-                _,
-            ) => return Some(Polled::Proof),
-            _ => {}
+            tom_embed::Polled::Output(Output::Message(message)) => {
+                let id = id_bytes(message.id.reference);
+                self.0[end].done(at(now), id).unwrap();
+            }
+            tom_embed::Polled::Output(Output::Event(Event::Message {
+                state: State(MessageState::Delivered),
+                ..
+            })) => return Some(Polled::Proof),
+            tom_embed::Polled::Output(_) => {}
         }
         Some(Polled::Other)
     }
@@ -150,7 +150,7 @@ impl Pair for C {
 
 /// The CPU-seconds for one turn, with `window` messages in flight.
 fn turn(pair: &mut impl Pair, now: &mut u32, window: usize) -> f64 {
-    let (mut buf, start) = ([0; TOM_BUFFER_SIZE], cpu_seconds());
+    let (mut buf, start) = (vec![0; TOM_LONG_BUFFER_SIZE], cpu_seconds());
     for _ in 0..PER_TURN / window {
         (0..window).for_each(|_| pair.send(*now));
         let (mut proven, limit) = (0, *now + 60_000);

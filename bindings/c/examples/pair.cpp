@@ -27,7 +27,7 @@ static Node make_node() {
 // Carries out a node's outputs, and returns whether it had any.
 static bool drain(const Node &node, const Node &other, int64_t now, bool &proven) {
     tom_output out;
-    std::array<char, TOM_BUFFER_SIZE> data;
+    static std::array<char, TOM_LONG_BUFFER_SIZE> data;
     bool any = false;
     while (check(tom_poll(node.get(), &out, data.data(), data.size()))) {
         any = true;

@@ -5,7 +5,7 @@ use std::ptr;
 
 use tom_core::api::Outgoing;
 use tom_core::time::Span;
-use tom_embed::tom_engine::CarrierId;
+use tom_embed::tom_engine::{CarrierId, StoreKey};
 
 use crate::addresses::{socket_addresses, split_peer};
 use crate::border::{
@@ -23,7 +23,7 @@ use crate::{
 /// Makes a node and writes it to `*node`, or NULL on failure. Call tom_clock next.
 ///
 /// With NULL or zeroed options it is a full member, like `tom node`: it joins the open network, punches holes
-/// through NATs, remembers its contacts and carries long messages.
+/// through NATs, remembers its contacts, carries long messages and prefers post-quantum encryption.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_open(
     node: *mut *mut tom_node,
@@ -35,7 +35,7 @@ pub unsafe extern "C" fn tom_open(
         create(node, || {
             let options = read_growing(options)?;
             let (secret, seed) = (array(options.secret), array(options.seed));
-            tom_node::member(
+            tom_node::new(
                 instant(now)?,
                 options.flags,
                 text(options.name).ok(),
@@ -46,12 +46,7 @@ pub unsafe extern "C" fn tom_open(
     }
 }
 
-/// Like tom_open, for a node with short messages that does only what its flags ask for.
-///
-/// `secret` is the identity: TOM_SECRET_SIZE random bytes that you keep. With NULL the node gets a new identity,
-/// and cannot be durable.
-/// Pass NULL as `seed` to use the system's entropy. Otherwise it is TOM_SECRET_SIZE random bytes, which must be
-/// fresh at every start: a repeated seed repeats keys.
+/// Like tom_open, with three fields of tom_options as arguments.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_new(
     node: *mut *mut tom_node,
@@ -60,12 +55,15 @@ pub unsafe extern "C" fn tom_new(
     secret: *const u8,
     seed: *const u8,
 ) -> c_int {
+    let options = tom_options {
+        size: size_of::<tom_options>() as u32,
+        flags,
+        secret,
+        seed,
+        name: ptr::null(),
+    };
     // SAFETY: the crate's contract.
-    unsafe {
-        create(node, || {
-            tom_node::new(instant(now)?, flags, array(secret), array(seed))
-        })
-    }
+    unsafe { tom_open(node, now, &raw const options) }
 }
 
 /// Frees a node. No other call on it may be running or follow. NULL is ignored.
@@ -275,8 +273,8 @@ pub unsafe extern "C" fn tom_deadline(node: *mut tom_node) -> i64 {
 /// Writes the next output to `out`, and its bytes to `data`. Returns its kind, or 0 if none is left. Poll until
 /// then before you sleep.
 ///
-/// `size` is at least TOM_LONG_BUFFER_SIZE after tom_open, and TOM_BUFFER_SIZE after tom_new. JSON can need more:
-/// after TOM_ERR_SHORT_BUFFER the output waits until you call again with `out->len` bytes.
+/// `size` is at least TOM_LONG_BUFFER_SIZE. JSON can need more: after TOM_ERR_SHORT_BUFFER the output waits until you
+/// call again with `out->len` bytes.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_poll(
     node: *mut tom_node,
@@ -316,10 +314,9 @@ pub unsafe extern "C" fn tom_send(
             let (to, payload) = (node.addresses.key(text(to)?)?, buffer(data, len)?.as_ref());
             let lifetime = (lifetime > 0).then(|| Span::from_secs(lifetime.into()));
             let message = Outgoing::new(to, payload).lifetime(lifetime);
-            let sent = node.engine.send_unless_retired(instant(now)?, message);
-            let sent = sent.map_err(code)?.ok_or(TOM_ERR_RETIRED)?;
+            let sent = node.engine.send(instant(now)?, message).map_err(code)?;
             if let Ok(id) = place(id.cast::<[u8; TOM_ID_SIZE]>()) {
-                id.write(sent.0);
+                id.write(sent);
             }
             Ok(TOM_OK)
         })
@@ -329,7 +326,7 @@ pub unsafe extern "C" fn tom_send(
 /// Starts a request that is given as JSON, such as `{"do":"invite"}`. README.md lists them.
 ///
 /// One TOM_OUT_REPLY follows, even if the text is invalid. Unless `request` is NULL, it receives that output's
-/// `value`. From its first request on, a node from tom_new gives TOM_OUT_NOTICE and TOM_OUT_BROADCAST too.
+/// `value`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_call(
     node: *mut tom_node,
@@ -341,7 +338,6 @@ pub unsafe extern "C" fn tom_call(
     unsafe {
         with(node, |node| {
             let id = node.engine.call(instant(now)?, text(json)?).map_err(code)?;
-            node.has_called = true;
             if let Ok(request) = place(request) {
                 request.write(request_number(id));
             }
@@ -352,6 +348,7 @@ pub unsafe extern "C" fn tom_call(
 
 /// Confirms that you have safely received the message `id`. The sender then gets its proof.
 /// A durable node instead sends the proof once the record is stored, and repeats unconfirmed messages at a restart.
+/// If messages of several senders have this id, none counts as confirmed until you have called this for each.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_done(node: *mut tom_node, now: i64, id: *const u8) -> c_int {
     // SAFETY: the crate's contract.
@@ -395,11 +392,8 @@ pub unsafe extern "C" fn tom_stored(
     unsafe {
         with(node, |node| {
             let record = read_record(record)?;
-            let key = node.store_key(record.key)?;
-            status(
-                node.engine
-                    .stored_any(instant(now)?, key, record.version, ok),
-            )
+            let key = StoreKey(record.key);
+            status(node.engine.stored(instant(now)?, key, record.version, ok))
         })
     }
 }
@@ -418,10 +412,10 @@ pub unsafe extern "C" fn tom_restore(
     unsafe {
         with(node, |node| {
             let record = read_record(record)?;
-            let (key, bytes) = (node.store_key(record.key)?, buffer(data, len)?.as_ref());
+            let (key, bytes) = (StoreKey(record.key), buffer(data, len)?.as_ref());
             status(
                 node.engine
-                    .restore_any(instant(now)?, key, record.version, bytes),
+                    .restore(instant(now)?, key, record.version, bytes),
             )
         })
     }

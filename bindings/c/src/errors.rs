@@ -58,6 +58,7 @@ pub(crate) const fn code(error: Error) -> c_int {
         Error::BadRecord => TOM_ERR_BAD_RECORD,
         Error::Order => TOM_ERR_ORDER,
         Error::Range => TOM_ERR_RANGE,
+        Error::Retired => TOM_ERR_RETIRED,
     }
 }
 
@@ -74,7 +75,7 @@ pub(crate) const fn describe(code: c_int) -> &'static CStr {
         TOM_ERR_SOCKET_ADDRESS => c"this is not an IPv4 or IPv6 address with a port",
         TOM_ERR_OWN_ADDRESS => c"this is the node's own address",
         TOM_ERR_TOO_LONG => c"the payload is longer than this node carries, or than its recipient is known to accept",
-        TOM_ERR_SHORT_BUFFER => c"the buffer is too short; tom_poll has written the size that it needs to `len`, and a carrier needs its `longest`",
+        TOM_ERR_SHORT_BUFFER => c"the buffer is too short; tom_poll needs TOM_LONG_BUFFER_SIZE, or more if it has written that to `len`, and a carrier needs its `longest`",
         TOM_ERR_NO_CLOCK => c"the node has no wall time; call tom_clock first",
         TOM_ERR_BUSY => c"outputs are waiting; poll them, then call again",
         TOM_ERR_FULL => c"a table is full; try again later",

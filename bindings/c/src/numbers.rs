@@ -6,38 +6,38 @@ use std::ffi::c_int;
 pub const TOM_ADDRESS_SIZE: usize = 64;
 /// The size of an identity's secret, and of a seed.
 pub const TOM_SECRET_SIZE: usize = 32;
-/// The size of a message's id.
+/// The size of a message's id, which is the same at both ends. In JSON it is these bytes in hexadecimal.
 pub const TOM_ID_SIZE: usize = 16;
 /// The size of a record's key.
 pub const TOM_KEY_SIZE: usize = 17;
-/// The longest payload of a message, on a node from tom_new.
+/// The longest payload that fits in one packet, and so needs no recipient or relay that carries long messages.
 pub const TOM_MAX_PAYLOAD: usize = 1066;
-/// A buffer of this size holds any packet, and any payload or record of a node from tom_new.
+/// A buffer of this size holds any packet. It is too short for tom_poll.
 pub const TOM_BUFFER_SIZE: usize = 4096;
-/// The longest payload of a message, on a node from tom_open.
+/// The longest payload of a message.
 pub const TOM_MAX_LONG_PAYLOAD: usize = 65399;
-/// A buffer of this size holds any payload or record of a node from tom_open.
+/// A buffer of this size holds any packet, payload or record.
 pub const TOM_LONG_BUFFER_SIZE: usize = 81920;
 
-/// Flag: keep records, so that messages and sessions survive a restart.
+/// Flag: keep records, so that messages, sessions and contacts survive a restart.
 pub const TOM_DURABLE: u32 = 1;
-/// Flag: join the open network through the peers.
+/// Flag: join the open network through the peers. That is the default.
 pub const TOM_OPEN: u32 = 2;
 /// Flag: never forward for others.
 pub const TOM_LEAF: u32 = 4;
-/// Flag: punch holes through NATs. This reveals the outside address to contacts.
+/// Flag: punch holes through NATs. That is the default, and reveals the outside address to contacts.
 pub const TOM_PUNCH: u32 = 8;
 /// Flag: allow 16 links and 128 unsettled messages instead of 256 and 1,024.
 pub const TOM_SMALL: u32 = 16;
 /// Flag: the socket is AF_INET6, so IPv4 destinations come as mapped addresses.
 pub const TOM_DUAL_STACK: u32 = 32;
-/// Flag for tom_open: stay out of the open network.
+/// Flag: stay out of the open network.
 pub const TOM_CLOSED: u32 = 64;
-/// Flag for tom_open: punch no holes through NATs.
+/// Flag: punch no holes through NATs.
 pub const TOM_NO_PUNCH: u32 = 128;
-/// Flag for tom_open: send and receive files. tom_tick then reads and writes them, a megabyte at a time.
+/// Flag: send and receive files. tom_tick then reads and writes them, a megabyte at a time.
 pub const TOM_FILES: u32 = 256;
-/// Flag for tom_open: send and take only messages with hybrid encryption. Otherwise the node prefers it.
+/// Flag: send and take only messages with hybrid encryption. Otherwise the node prefers it.
 pub const TOM_HYBRID_ONLY: u32 = 512;
 
 /// Medium: a byte stream between two nodes, such as a serial line. It may damage and lose bytes.

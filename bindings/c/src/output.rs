@@ -6,8 +6,8 @@ use std::net::SocketAddr;
 
 use socket2::SockAddr;
 use tom_core::api::Event;
-use tom_embed::Polled;
 use tom_embed::tom_engine::{Output, api};
+use tom_embed::{Polled, id_bytes};
 use zeroize::Zeroizing;
 
 use crate::errors::*;
@@ -54,22 +54,17 @@ pub(crate) fn request_number(id: api::RequestId) -> c_int {
 impl State {
     /// Describes the next output in `out`, which must be zeroed, and returns its bytes: at most `size`.
     pub(crate) fn poll(&mut self, out: &mut tom_output, size: usize) -> Result<Zeroizing<Vec<u8>>> {
-        // A short buffer fails at once, and not only when the first long message comes.
-        let least = if self.is_member {
-            TOM_LONG_BUFFER_SIZE
-        } else {
-            TOM_BUFFER_SIZE
-        };
         while self.waiting.is_none()
-            && let Some(polled) = self.engine.poll_all()
+            && let Some(polled) = self.engine.poll()
         {
             self.waiting = self.describe(polled);
         }
+        // A short buffer fails at once, and not only when the first long message comes.
         let needed = self
             .waiting
             .as_ref()
             .map_or(0, |next| next.bytes.len())
-            .max(least);
+            .max(TOM_LONG_BUFFER_SIZE);
         if size < needed {
             out.len = needed;
             return Err(TOM_ERR_SHORT_BUFFER);
@@ -82,11 +77,6 @@ impl State {
         Ok(next.bytes)
     }
 
-    /// Whether the program knows the outputs that came with `tom_open` and `tom_call`.
-    const fn knows_all_outputs(&self) -> bool {
-        self.is_member || self.has_called
-    }
-
     #[expect(
         clippy::wildcard_enum_match_arm,
         reason = "the rest is for drivers with more than one socket"
@@ -95,18 +85,17 @@ impl State {
         let output = match polled {
             Polled::Packet(to, bytes) => return Some(self.describe_packet(to, bytes)),
             Polled::Output(output) => output,
-            _ => return None,
         };
         let mut next;
         match output {
             Output::Message(message) => {
                 next = Described::new(TOM_OUT_MESSAGE, message.payload);
-                next.out.id = message.id.to_bytes();
+                next.out.id = id_bytes(message.id.reference);
                 next.out.peer = self.addresses.text(message.from);
                 next.out.value = message.in_session.into();
                 next.out.event = message.port.number().cast_signed();
             }
-            Output::Event(event) => return self.describe_event(&event),
+            Output::Event(event) => next = self.describe_event(&event),
             Output::Store {
                 key,
                 version,
@@ -131,7 +120,7 @@ impl State {
             }
             Output::Broadcast {
                 payload, neighbour, ..
-            } if self.knows_all_outputs() => {
+            } => {
                 next = Described::new(TOM_OUT_BROADCAST, payload);
                 next.out.peer = self.addresses.text(neighbour);
             }
@@ -151,12 +140,11 @@ impl State {
         packet
     }
 
-    fn describe_event(&mut self, event: &api::Event) -> Option<Described> {
+    fn describe_event(&mut self, event: &api::Event) -> Described {
         let numbered = event
             .to_core()
             .and_then(|event| self.describe_numbered(event));
-        let notice = || Described::json(TOM_OUT_NOTICE, event.to_json());
-        numbered.or_else(|| self.knows_all_outputs().then(notice))
+        numbered.unwrap_or_else(|| Described::json(TOM_OUT_NOTICE, event.to_json()))
     }
 
     /// `None` for an event without a `TOM_EVENT_` number.
@@ -165,8 +153,12 @@ impl State {
         let (out, addresses) = (&mut described.out, &mut self.addresses);
         out.event = event.code().into();
         match event {
-            Event::Message { id, state } => (out.id, out.value) = (id.0, state.code().into()),
-            Event::Kept { id, holders } => (out.id, out.value) = (id.0, holders.into()),
+            Event::Message { id, state } => {
+                (out.id, out.value) = (id_bytes(id.reference()), state.code().into())
+            }
+            Event::Kept { id, holders } => {
+                (out.id, out.value) = (id_bytes(id.reference()), holders.into())
+            }
             Event::Session { peer }
             | Event::NoPrekey { peer }
             | Event::Neighbour { peer, .. }

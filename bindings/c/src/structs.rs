@@ -16,7 +16,7 @@ pub struct tom_options {
     pub flags: u32,
     /// The identity: TOM_SECRET_SIZE random bytes that you keep. With NULL it is new, and the node cannot be durable.
     pub secret: *const u8,
-    /// NULL for the system's entropy, or TOM_SECRET_SIZE random bytes that are fresh at every start.
+    /// NULL for the system's entropy, or TOM_SECRET_SIZE random bytes. They must be fresh at every start, or keys repeat.
     pub seed: *const u8,
     /// The name to claim in the open network and in invites: 1 to 32 bytes of UTF-8, without control characters.
     pub name: *const c_char,

@@ -8,7 +8,7 @@ use tom_core::wire::MessageId;
 use crate::*;
 
 fn node() -> tom_node {
-    tom_node::new(Instant::ZERO, TOM_SMALL, None, None).unwrap()
+    tom_node::new(Instant::ZERO, TOM_SMALL, None, None, None).unwrap()
 }
 
 fn assert_defined(name: &str, value: impl std::fmt::Display) {
@@ -40,7 +40,6 @@ fn a_second_thread_is_refused_while_a_call_runs() {
 #[test]
 fn the_header_has_the_numbers_of_the_engine() {
     assert_defined("MAX_PAYLOAD", tom_embed::MAX_PAYLOAD);
-    assert_defined("BUFFER_SIZE", tom_embed::MAX_OUTPUT);
     assert_defined("MAX_LONG_PAYLOAD", tom_embed::MAX_LONG_PAYLOAD);
     const { assert!(Capacities::desktop().max_output() <= TOM_LONG_BUFFER_SIZE) };
     assert_defined("ADDRESS_SIZE", tom_core::identity::ADDRESS_LEN + 1);

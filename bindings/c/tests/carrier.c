@@ -20,7 +20,7 @@ static struct end {
     uint32_t carrier;
 } ends[2];
 
-static uint8_t message[MESSAGE];
+static uint8_t message[MESSAGE], id_at_sender[TOM_ID_SIZE];
 static int64_t now;
 static int flipped, received, proven, links;
 
@@ -32,10 +32,14 @@ static void poll_all(tom_node *node) {
         REQUIRE(kind > 0 && kind != TOM_OUT_PACKET);
         if (kind == TOM_OUT_MESSAGE) {
             REQUIRE(out.len == MESSAGE && !memcmp(data, message, MESSAGE));
+            REQUIRE(!memcmp(out.id, id_at_sender, TOM_ID_SIZE));
+            bool is_hybrid;
+            REQUIRE(!tom_is_hybrid(node, out.id, &is_hybrid) && is_hybrid);
             REQUIRE(!tom_done(node, now, out.id));
             received++;
         }
         if (kind != TOM_OUT_EVENT) continue;
+        if (out.event == TOM_EVENT_STATE) REQUIRE(!memcmp(out.id, id_at_sender, TOM_ID_SIZE));
         proven += out.event == TOM_EVENT_STATE && out.value == TOM_STATE_DELIVERED;
         links += (out.event == TOM_EVENT_NEIGHBOUR) - (out.event == TOM_EVENT_NEIGHBOUR_GONE);
     }
@@ -58,7 +62,7 @@ static void carry(const struct end *from, const struct end *to) {
 
 static void a_long_message_is_proven(void) {
     for (int at = 0; at < MESSAGE; at++) message[at] = (uint8_t)rand();
-    REQUIRE(!tom_send(ends[0].node, now, tom_address(ends[1].node), message, MESSAGE, 0, NULL));
+    REQUIRE(!tom_send(ends[0].node, now, tom_address(ends[1].node), message, MESSAGE, 0, id_at_sender));
     for (; !proven && now < LIMIT_MS; now += STEP_MS) {
         carry(&ends[0], &ends[1]);
         carry(&ends[1], &ends[0]);
@@ -121,7 +125,8 @@ int main(void) {
         const uint8_t secret[TOM_SECRET_SIZE] = {index}, seed[TOM_SECRET_SIZE] = {index, 1};
         const tom_options options = {.size = sizeof options, .secret = secret, .seed = seed};
         struct end *end = &ends[index];
-        REQUIRE(!tom_open(&end->node, now, &options));
+        // Both calls make the same node.
+        REQUIRE(!(index ? tom_open(&end->node, now, &options) : tom_new(&end->node, now, 0, secret, seed)));
         REQUIRE(!tom_clock(end->node, now, 1800000000000));
         REQUIRE(!tom_attach(end->node, now, &LINE, &end->carrier));
     }

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <tom.h>
 
-// Members send messages of up to LONG bytes: several packets, yet few enough to arrive now and then.
+// Nodes send messages of up to LONG bytes: several packets, yet few enough to arrive now and then.
 enum { LONG = 3500, BLOB = 2 * TOM_BUFFER_SIZE };
 enum { NODES = 3, PACKETS = 32, RECORDS = 64, INBOX = 4096, ERRORS = 1 - TOM_ERR_PANIC };
 #define BIT(result) (1u << -(result))
@@ -24,7 +24,7 @@ struct blob {
 static struct host {
     tom_node *node;
     uint32_t flags;
-    bool member, has_clock, running;
+    bool has_clock, running;
     int requests;
     int packets, records, restored, last_kind, unconfirmed;
     struct blob packet[PACKETS], record[RECORDS];
@@ -85,21 +85,27 @@ static int by_key(const void *a, const void *b) {
     return memcmp(((const tom_record *)a)->key, ((const tom_record *)b)->key, TOM_KEY_SIZE);
 }
 
-static bool open_member(uint32_t flags, const uint8_t *secret, const uint8_t *seed) {
+static uint32_t or_bad_flags(uint32_t flags) {
+    static const uint32_t contradictions[] = {TOM_OPEN | TOM_CLOSED, TOM_PUNCH | TOM_NO_PUNCH};
+    if (!spoil(TOM_ERR_RANGE)) return flags;
+    return below(2) ? PICK(contradictions) : 1024u << below(22);
+}
+
+static bool open_with_options(uint32_t flags, const uint8_t *secret, const uint8_t *seed) {
     static const char *bad_names[] = {"", "a\nb", "\xff", "a name of thirty-three bytes, yes"};
     static const uint32_t bad_sizes[] = {0, 4, sizeof(tom_options) - 1, UINT32_MAX};
     // As a program with a later header has it.
     struct { tom_options known; uint64_t later; } options = {{.seed = seed}, spoil(TOM_ERR_RANGE)};
     options.known.size = options.later || below(2) ? sizeof options : sizeof options.known;
     if (spoil(TOM_ERR_RANGE)) options.known.size = PICK(bad_sizes);
-    options.known.flags = spoil(TOM_ERR_RANGE) ? (below(2) ? TOM_OPEN : 1024u << below(22)) : flags;
+    options.known.flags = or_bad_flags(flags);
     options.known.secret = flags & TOM_DURABLE ? OR_NULL(secret) : secret;
     options.known.name = spoil(TOM_ERR_RANGE) ? PICK(bad_names) : below(2) ? "Zo\xc3\xab" : NULL;
     return EXPECT(tom_open(OR_NULL(&host->node), NOW, &options.known), BIT(TOM_OK));
 }
 
-static bool open_plain(uint32_t flags, const uint8_t *secret, const uint8_t *seed) {
-    return EXPECT(tom_new(OR_NULL(&host->node), NOW, spoil(TOM_ERR_RANGE) ? 64u << below(26) : flags,
+static bool open_with_arguments(uint32_t flags, const uint8_t *secret, const uint8_t *seed) {
+    return EXPECT(tom_new(OR_NULL(&host->node), NOW, or_bad_flags(flags),
                           flags & TOM_DURABLE ? OR_NULL(secret) : secret, seed), BIT(TOM_OK));
 }
 
@@ -107,9 +113,10 @@ static void restart(void) {
     uint8_t secret[TOM_SECRET_SIZE] = {(uint8_t)self()}, seed[TOM_SECRET_SIZE];
     for (size_t i = 0; i < sizeof seed; i++) seed[i] = (uint8_t)below(256);
     tom_free(host->node);
-    host->member = below(2);
-    host->flags = host->member ? below(256) & ~(TOM_OPEN | TOM_PUNCH) : below(64);
-    while (!(host->member ? open_member : open_plain)(host->flags, secret, seed)) {}
+    host->flags = below(256);
+    if (host->flags & TOM_CLOSED) host->flags &= ~TOM_OPEN;
+    if (host->flags & TOM_NO_PUNCH) host->flags &= ~TOM_PUNCH;
+    while (!(below(2) ? open_with_options : open_with_arguments)(host->flags, secret, seed)) {}
     host->has_clock = host->running = false;
     host->restored = host->last_kind = host->unconfirmed = host->requests = 0;
     qsort(host->record, (size_t)host->records, sizeof *host->record, by_key);
@@ -161,13 +168,13 @@ static void advertise(void) {
 static void send_message(void) {
     static uint8_t data[TOM_LONG_BUFFER_SIZE];
     uint8_t id[TOM_ID_SIZE];
-    size_t len = below(host->member && !below(8) ? LONG : TOM_MAX_PAYLOAD + 1);
+    size_t len = below(below(16) ? TOM_MAX_PAYLOAD + 1 : LONG);
     uint32_t lifetime = below(2) ? 0 : 1 + below(86100);
     int to = another();
     unsigned allowed = BIT(TOM_ERR_NO_CLOCK);
     memset(data, (int)len, len);
     if (host->has_clock) {
-        if (spoil(TOM_ERR_TOO_LONG)) len += (host->member ? TOM_MAX_LONG_PAYLOAD : TOM_MAX_PAYLOAD) + 1;
+        if (spoil(TOM_ERR_TOO_LONG)) len += TOM_MAX_LONG_PAYLOAD + 1;
         if (spoil(TOM_ERR_RANGE)) lifetime = below(2) ? 86101 : UINT32_MAX;
         if (spoil(TOM_ERR_OWN_ADDRESS)) to = self();
         allowed = BIT(TOM_OK) | BIT(TOM_ERR_FULL) | BIT(TOM_ERR_BUSY);
@@ -243,8 +250,7 @@ static void poll_once(void) {
     tom_output out;
     struct blob blob;
     static char data[1 << 20];
-    uint32_t least = host->member ? TOM_LONG_BUFFER_SIZE : TOM_BUFFER_SIZE;
-    size_t size = spoil(TOM_ERR_SHORT_BUFFER) ? below(least) : least;
+    size_t size = spoil(TOM_ERR_SHORT_BUFFER) ? below(TOM_LONG_BUFFER_SIZE) : TOM_LONG_BUFFER_SIZE;
     int kind = tom_poll(NODE, OR_NULL(&out), OR_NULL(data), size);
     if (kind == TOM_ERR_SHORT_BUFFER && !wrong) {
         REQUIRE(out.len > size && out.len <= sizeof data);
@@ -253,7 +259,6 @@ static void poll_once(void) {
     }
     if (!EXPECT(kind, BIT(TOM_OK))) return;
     REQUIRE(kind == out.kind && out.len <= size && out.event != TOM_EVENT_BUG);
-    REQUIRE(kind <= TOM_OUT_FORGET || host->member || host->requests);
     if (kind == TOM_OUT_REPLY || kind == TOM_OUT_NOTICE) {
         REQUIRE(strlen(data) == out.len && (kind == TOM_OUT_NOTICE || (out.value > 0 && out.value <= host->requests)));
         replies += kind == TOM_OUT_REPLY;
@@ -285,22 +290,12 @@ static void confirm(void) {
     if (!below(8)) EXPECT(tom_done(NODE, NOW, id), BIT(TOM_ERR_UNKNOWN_ID));
 }
 
-// Members also store confirmed ids and contacts.
-static bool is_foreign(const tom_record *record) {
-    return !host->member && (record->key[0] == 0 || record->key[0] == 0xfe);
-}
-
 static void answer(void) {
     if (!host->records) return;
     struct blob *blob = &host->record[below((uint32_t)host->records)];
     for (int i = 0; i < host->records && !blob->unanswered; i++)
         if (host->record[i].unanswered) blob = &host->record[i];
     tom_record record = blob->record;
-    if (is_foreign(&record)) {
-        blob->unanswered = false;
-        return;
-    }
-    if (!host->member && spoil(TOM_ERR_BAD_RECORD)) record.key[0] = 0;
     int result = host->flags & TOM_DURABLE ? TOM_OK : TOM_ERR_ORDER;
     if (EXPECT(tom_stored(NODE, NOW, OR_NULL(&record), below(20)), BIT(result))) blob->unanswered = false;
 }
@@ -308,7 +303,6 @@ static void answer(void) {
 static void restore(void) {
     if (!host->records) return;
     struct blob *blob = &host->record[host->restored++ % host->records];
-    if (is_foreign(&blob->record)) return;
     size_t len;
     uint8_t *data = copy_of(blob, &len, !below(10));
     unsigned allowed = BIT(TOM_OK) | BIT(TOM_ERR_BAD_RECORD) | BIT(TOM_ERR_FULL);

@@ -15,8 +15,9 @@ extern "C" {
 #endif
 
 #define TOM_DEVICE_KEY_LEN 32
+/* A message has one id: the same at both ends, and in hexadecimal that which `tom send` prints. */
 #define TOM_DEVICE_ID_LEN 16
-/* A command's id is the start of the id that its sender sees. */
+/* The start of an id that is enough to tell one sender's commands apart. */
 #define TOM_DEVICE_COMMAND_ID_LEN 8
 #define TOM_DEVICE_PAGE_LEN 128
 /* A page with a host name or a second gateway. Its first half is a page by itself. */
@@ -83,7 +84,7 @@ typedef struct tom_device_command {
      * one, a command may come again after any reset: store the id with the command's effect, and compare. */
     bool is_repeat;
     const uint8_t *from; /* TOM_DEVICE_KEY_LEN bytes */
-    const uint8_t *id;   /* TOM_DEVICE_COMMAND_ID_LEN bytes; the same in each repeat */
+    const uint8_t *id;   /* TOM_DEVICE_ID_LEN bytes; the same in each repeat */
     const uint8_t *payload;
     size_t len;
 } tom_device_command;

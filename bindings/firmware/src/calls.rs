@@ -10,7 +10,7 @@ use tom_core::time::{Instant, Span};
 use tom_device::{MAX_PACKET, Page, SendError, Sleep};
 
 use crate::handle::{Call, Handle};
-use crate::structs::{Code, PageFields, SleepFields, checked_size};
+use crate::structs::{Code, Id, PageFields, SleepFields, checked_size, id_of};
 
 const ADDRESS_LEN: usize = 64;
 
@@ -37,7 +37,7 @@ pub(crate) unsafe extern "C" fn tom_device_send(
     payload: *const u8,
     len: usize,
     lifetime_s: u32,
-    id: Out<'_, [u8; 16]>,
+    id: Out<'_, Id>,
 ) -> Code {
     Code::of(|| {
         // SAFETY: the caller's.
@@ -55,7 +55,7 @@ pub(crate) unsafe extern "C" fn tom_device_send(
         let message = Outgoing::new(to, payload).lifetime(lifetime);
         let result = call.device.send(now, message, &mut call.firmware);
         if let (Ok(sent) | Err(SendError::NotStored(sent)), Some(id)) = (result, id) {
-            id.write(sent.0);
+            id.write(id_of(sent.reference()));
         }
         match result {
             Ok(_) => Ok(()),

@@ -15,7 +15,7 @@ pub(crate) unsafe fn open(flash: *const SizedFlash) -> Result<Records, Code> {
         return Ok(None);
     }
     // SAFETY: the caller's.
-    let sized = unsafe { read_sized(flash, size_of::<Flash>()) }?;
+    let sized = unsafe { read_sized(flash) }?;
     let flash = sized.flash;
     if flash.read.is_none() || flash.write.is_none() || flash.erase.is_none() {
         return Err(Code::Null);

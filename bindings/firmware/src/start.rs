@@ -1,7 +1,6 @@
 //! Builds a device with either link in the caller's memory.
 
 use core::ffi::c_void;
-use core::mem::offset_of;
 
 use tom_core::api::Outgoing;
 use tom_core::entropy::Seed;
@@ -158,7 +157,7 @@ unsafe fn start<L: Kind>(
         return Err(Code::Memory);
     }
     // SAFETY: the caller's.
-    let config = &unsafe { read_sized(config, offset_of!(Config<'_>, on_command)) }?;
+    let config = &unsafe { read_sized(config) }?;
     let (callbacks, on_command) = (config.callbacks, config.on_command);
     if callbacks.transmit.is_none() || callbacks.on_message.is_none() && on_command.is_none() {
         return Err(Code::Null);

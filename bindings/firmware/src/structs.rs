@@ -1,12 +1,11 @@
 //! The header's codes and structs.
 
 use core::ffi::c_void;
-use core::mem::{MaybeUninit, offset_of};
 use core::net::SocketAddr;
 
 use tom_core::api::Incoming;
 use tom_core::error::{Misuse, Refusal};
-use tom_core::wire::MessageId;
+use tom_core::wire::{MessageId, Reference};
 use tom_device::{Application, Error, Host, Page};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,33 +70,20 @@ pub(crate) unsafe fn checked_size<T>(pointer: *const T) -> Result<u32, Code> {
         .ok_or(Code::Size)
 }
 
-/// Reads a struct whose fields from the offset `later` on are newer than release 0.5. Those that it lacks are zero.
+/// Copies a struct that starts with its `size`.
 ///
 /// # Safety
-/// The pointer is null, or points to as many bytes as its `size` says. Zeros are valid in every field of a `T`.
-pub(crate) unsafe fn read_sized<T>(pointer: *const T, later: usize) -> Result<T, Code> {
-    // SAFETY: the caller's.
-    let len = unsafe { shared_len(pointer, later) }?;
-    let mut whole = MaybeUninit::<T>::zeroed();
-    // SAFETY: the caller's, and both have so many bytes.
-    unsafe {
-        pointer
-            .cast::<u8>()
-            .copy_to_nonoverlapping(whole.as_mut_ptr().cast(), len);
-        Ok(whole.assume_init())
-    }
+/// The pointer is null, or points to as many bytes as its `size` says.
+pub(crate) unsafe fn read_sized<T>(pointer: *const T) -> Result<T, Code> {
+    // SAFETY: the caller's, and it is long enough.
+    unsafe { checked_size(pointer).map(|_| pointer.read()) }
 }
 
-/// The bytes of a struct that both the caller and the library know.
-///
-/// # Safety
-/// The pointer is null, or its `size` can be read.
-unsafe fn shared_len<T>(pointer: *const T, least: usize) -> Result<usize, Code> {
-    // SAFETY: the caller's.
-    let size = *unsafe { pointer.cast::<u32>().as_ref() }.ok_or(Code::Null)? as usize;
-    (size >= least)
-        .then_some(size.min(size_of::<T>()))
-        .ok_or(Code::Size)
+/// A message's id, which is the same at both ends: its reference, twice.
+pub(crate) type Id = [[u8; Reference::LEN]; 2];
+
+pub(crate) const fn id_of(reference: Reference) -> Id {
+    [reference.0; 2]
 }
 
 #[derive(Clone, Copy)]
@@ -126,7 +112,7 @@ pub(crate) struct Callbacks {
     pub(crate) transmit: Option<extern "C" fn(*mut c_void, *const u8, usize)>,
     pub(crate) is_clear: Option<extern "C" fn(*mut c_void) -> bool>,
     pub(crate) on_message: Option<extern "C" fn(*mut c_void, &[u8; 32], *const u8, usize)>,
-    pub(crate) on_outcome: Option<extern "C" fn(*mut c_void, &[u8; 16], bool)>,
+    pub(crate) on_outcome: Option<extern "C" fn(*mut c_void, &Id, bool)>,
 }
 
 pub(crate) type OnCommand = Option<extern "C" fn(*mut c_void, &Command<'_>)>;
@@ -136,7 +122,7 @@ pub(crate) struct Command<'a> {
     pub(crate) size: u32,
     pub(crate) is_repeat: bool,
     pub(crate) from: &'a [u8; 32],
-    pub(crate) id: &'a [u8; 8],
+    pub(crate) id: &'a Id,
     pub(crate) payload: *const u8,
     pub(crate) len: usize,
 }
@@ -154,7 +140,7 @@ impl Firmware {
             size: size_of::<Command<'_>>() as u32,
             is_repeat,
             from: message.from.as_bytes(),
-            id: &message.id.reference.0,
+            id: &id_of(message.id.reference),
             payload: message.payload.as_ptr(),
             len: message.payload.len(),
         };
@@ -178,7 +164,7 @@ impl Application for Firmware {
 
     fn on_outcome(&mut self, id: MessageId, is_proven: bool) {
         if let Some(call) = self.callbacks.on_outcome {
-            call(self.callbacks.context, &id.0, is_proven);
+            call(self.callbacks.context, &id_of(id.reference()), is_proven);
         }
     }
 
@@ -237,14 +223,9 @@ impl PageFields {
     /// The pointer is null, or points to as many bytes as its `size` says.
     pub(crate) unsafe fn write(page: &Page, to: *mut Self) -> Result<(), Code> {
         // SAFETY: the caller's.
-        let len = unsafe { shared_len(to, offset_of!(Self, gateway_host)) }?;
-        // SAFETY: the caller's, and it has a `size`.
-        let fields = Self::new(unsafe { to.cast::<u32>().read() }, page);
-        // SAFETY: both have so many bytes.
-        unsafe {
-            to.cast::<u8>()
-                .copy_from_nonoverlapping((&raw const fields).cast(), len)
-        };
+        let size = unsafe { checked_size(to) }?;
+        // SAFETY: the caller's, and it is long enough.
+        unsafe { to.write(Self::new(size, page)) };
         Ok(())
     }
 

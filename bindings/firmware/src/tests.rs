@@ -2,7 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::ffi::c_void;
-use std::mem::{MaybeUninit, offset_of};
+use std::mem::MaybeUninit;
 use std::{ptr, slice};
 
 use tom_core::driver_check::{self, Plan};
@@ -13,7 +13,7 @@ use tom_device::{Channel, Page};
 use crate::calls::*;
 use crate::handle::Handle;
 use crate::start::{tom_device_start_radio, tom_device_start_udp};
-use crate::structs::{Callbacks, Code, Command, Config, Flash, SizedFlash, SleepFields};
+use crate::structs::{Callbacks, Code, Command, Config, Flash, Id, SizedFlash, SleepFields};
 
 const MEMORY: usize = 65_536;
 const FLASH: usize = 16_384;
@@ -28,7 +28,8 @@ struct Board {
     packets: RefCell<Vec<Vec<u8>>>,
     received: Cell<u32>,
     proven: Cell<u32>,
-    command_ids: RefCell<Vec<[u8; 8]>>,
+    command_ids: RefCell<Vec<Id>>,
+    outcome_ids: RefCell<Vec<Id>>,
 }
 
 fn board<'a>(context: *mut c_void) -> &'a Board {
@@ -60,7 +61,8 @@ extern "C" fn on_command(context: *mut c_void, command: &Command<'_>) {
     board(context).command_ids.borrow_mut().push(*command.id);
 }
 
-extern "C" fn on_outcome(context: *mut c_void, _: &[u8; 16], is_proven: bool) {
+extern "C" fn on_outcome(context: *mut c_void, id: &Id, is_proven: bool) {
+    board(context).outcome_ids.borrow_mut().push(*id);
     assert_eq!(board(context).run(u64::MAX).0, Code::Busy);
     board(context)
         .proven
@@ -100,6 +102,7 @@ impl Board {
             received: Cell::new(0),
             proven: Cell::new(0),
             command_ids: RefCell::default(),
+            outcome_ids: RefCell::default(),
         }))
     }
 
@@ -113,12 +116,17 @@ impl Board {
         let mut page = Page::new(key(self.number ^ 1), key(self.number ^ 1));
         page.channel = Channel::new(869_525_000, 14, &MeshSettings::lora(7).duty(100));
         let flash = Flash {
-            size: size_of::<Flash>() as u32,
+            size: size_of::<SizedFlash>() as u32,
             len: FLASH as u32,
             context,
             read: Some(read),
             write: Some(write),
             erase: Some(erase),
+        };
+        let flash = SizedFlash {
+            flash,
+            write_len: 0,
+            erase_len: 0,
         };
         let (secret, page) = ([self.number; 32], page.to_bytes());
         let mut config = Config {
@@ -138,7 +146,7 @@ impl Board {
             entropy: Some(&secret),
             page: Some(&page),
             memo: None,
-            flash: ptr::from_ref(&flash).cast(),
+            flash: &raw const flash,
             on_command: None,
             only_owner: 0,
         };
@@ -306,7 +314,7 @@ fn a_message_that_the_flash_refuses_is_not_called_accepted() {
 }
 
 #[test]
-fn a_command_has_the_start_of_the_id_that_its_sender_sees() {
+fn a_command_has_the_id_that_its_sender_sees() {
     let (boards, udp) = ([Board::new(50), Board::new(51)], tom_device_start_udp);
     for board in boards {
         let code = board.start(udp, 0, |config, _| config.on_command = Some(on_command));
@@ -321,24 +329,9 @@ fn a_command_has_the_start_of_the_id_that_its_sender_sees() {
         id.assume_init()
     };
     talk(boards, 0, 60_000);
-    assert_eq!(*boards[1].command_ids.borrow(), [&id[..8]]);
+    assert_eq!(*boards[1].command_ids.borrow(), [id]);
+    assert_eq!(*boards[0].outcome_ids.borrow(), [id]);
     assert_eq!(boards[1].received.get(), 0);
-}
-
-#[test]
-fn what_lies_behind_a_configuration_of_release_0_5_is_not_read() {
-    let boards = [Board::new(60), Board::new(61)];
-    for board in boards {
-        let code = board.start(tom_device_start_udp, 0, |config, _| {
-            config.size = offset_of!(Config<'_>, on_command) as u32;
-            config.on_command = Some(on_command);
-        });
-        assert_eq!(code, Code::Ok);
-    }
-    assert_eq!(boards[0].send(0, 61, b"on", 0), Code::Ok);
-    talk(boards, 0, 60_000);
-    assert_eq!(boards[1].received.get(), 1);
-    assert!(boards[1].command_ids.borrow().is_empty());
 }
 
 #[test]
@@ -353,9 +346,8 @@ fn a_flash_may_have_other_sizes_but_no_impossible_ones() {
     ];
     for (write_len, erase_len, expected) in sizes {
         let code = Board::new(70).start(tom_device_start_udp, 0, |config, _| {
-            // SAFETY: the board has put a `Flash` there.
-            let mut flash = unsafe { config.flash.cast::<Flash>().read() };
-            flash.size = size_of::<SizedFlash>() as u32;
+            // SAFETY: the board has put its flash there.
+            let flash = unsafe { (*config.flash).flash };
             config.flash = Box::leak(Box::new(SizedFlash {
                 flash,
                 write_len,

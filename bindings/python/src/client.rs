@@ -6,15 +6,14 @@ use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
 use tokio::sync::watch;
 use tom::{
-    Client, Delivery, DeliveryId, Error, Handle, Invite, MessageId, Outgoing, Port, Reference,
-    Report, Sending, api,
+    Client, Delivery, DeliveryId, Error, Invite, MessageId, Outgoing, Port, Report, Sending, api,
 };
+use tom_embed::id_bytes;
 
 use crate::call::Call;
 use crate::carrier::Described;
 use crate::convert::{
-    Object, array, class, duration, id_at_recipient, invalid, make, parse, parse_invite, raised,
-    score,
+    Object, array, class, duration, invalid, make, parse, parse_invite, raised, score,
 };
 use crate::events::{Broadcasts, Events};
 use crate::line::Line;
@@ -80,11 +79,11 @@ impl Node {
         }))
     }
 
-    fn mark_read(&self, sender: &str, handle: [u8; 8], reference: [u8; 8]) -> PyResult<Call> {
-        let (client, from) = (self.0.clone(), parse("address", sender)?);
+    fn mark_read(&self, sender: &str, id: &[u8]) -> PyResult<Call> {
+        let (client, from) = (self.0.clone(), parse::<tom::Address>("address", sender)?);
         let id = DeliveryId {
-            sender: Handle(handle),
-            reference: Reference(reference),
+            sender: from.handle(),
+            reference: MessageId(array("an id", id)?).reference(),
         };
         Ok(Call::new(async move {
             client.read(from, id).await.map_err(raised)
@@ -104,7 +103,7 @@ impl Node {
             let outbox = client.outbox().await.map_err(raised)?;
             let outbox = outbox.iter().map(|message| {
                 let fields = (
-                    message.id.0,
+                    id_bytes(message.id.reference()),
                     message.to.to_string(),
                     message.state.name(),
                     message.left.as_secs_f64(),
@@ -136,12 +135,6 @@ impl Node {
             Python::attach(|py| status(py, report))
         })
     }
-}
-
-/// The `Message.id` that the recipient sees, for the id of a message from `sender`.
-#[pyfunction]
-pub(crate) fn message_id(sender: &str, id: &[u8]) -> PyResult<[u8; 16]> {
-    id_at_recipient(parse("address", sender)?, id)
 }
 
 /// The `Message.port` of a port's messages.
@@ -207,7 +200,11 @@ impl Progress {
 impl Progress {
     fn now(&self) -> ([u8; 16], &'static str, u8) {
         let (now, _) = *self.0.borrow();
-        (now.id.0, now.state().name(), now.holders)
+        (
+            id_bytes(now.id.reference()),
+            now.state().name(),
+            now.holders,
+        )
     }
 
     fn protection(&self) -> Option<&'static str> {
@@ -236,7 +233,7 @@ impl Held {
             .0
             .as_ref()
             .ok_or_else(|| invalid("no message is held"))?;
-        let id = [message.id.sender.0, message.id.reference.0].concat();
+        let id = id_bytes(message.id.reference);
         make(
             py,
             "Message",

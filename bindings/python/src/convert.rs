@@ -12,7 +12,7 @@ use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 use pyo3::{BoundObject, types::PyTuple};
 use tom::api::Code;
-use tom::{Address, Class, DeliveryId, Error, MessageId, Refusal};
+use tom::{Class, Error, Refusal};
 
 import_exception!(tom_protocol._errors, ClosedError);
 import_exception!(tom_protocol._errors, InvalidError);
@@ -64,12 +64,6 @@ pub(crate) fn score(py: Python<'_>, score: tom::Score) -> Object {
             score.relay_standing,
         ),
     )
-}
-
-/// The `Message.id` that the recipient of an outgoing message sees.
-pub(crate) fn id_at_recipient(sender: Address, id: &[u8]) -> PyResult<[u8; 16]> {
-    let (sender, reference) = (sender.handle(), MessageId(array("an id", id)?).reference());
-    Ok(DeliveryId { sender, reference }.to_bytes())
 }
 
 pub(crate) fn invalid(why: impl Display) -> PyErr {

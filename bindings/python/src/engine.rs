@@ -7,24 +7,20 @@ use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
 use pyo3::types::PyTuple;
 use tom::api::Code;
-use tom_embed::tom_core::api::{Outgoing, RecordKey};
+use tom_embed::tom_core::api::Outgoing;
 use tom_embed::tom_core::config::Name;
 use tom_embed::tom_core::time::{Instant, Span, UnixTime};
 use tom_embed::tom_engine::{CarrierId, Output, StoreKey, api};
-use tom_embed::{Error, Identity, Options, Polled};
+use tom_embed::{Error, Identity, Options, Polled, id_bytes};
 
 use crate::carrier::Described;
-use crate::convert::{
-    Object, RefusedError, array, class, duration, id_at_recipient, invalid, make, parse, score,
-};
+use crate::convert::{Object, RefusedError, array, class, duration, invalid, make, parse, score};
 use crate::events;
 
 /// A node without I/O. The caller owns the socket, the clock and the storage.
 #[pyclass(subclass, module = "tom_protocol._native")]
 pub(crate) struct Engine {
     inner: Box<tom_embed::Engine>,
-    is_member: bool,
-    has_called: bool,
 }
 
 #[pymethods]
@@ -36,7 +32,7 @@ impl Engine {
 
     #[new]
     #[pyo3(signature = (
-        secret, now, *, member=false, name=None, durable=false, open=None, leaf=false, punch=None, small=false,
+        secret, now, *, member=true, name=None, durable=false, open=None, leaf=false, punch=None, small=false,
         hybrid_only=false
     ))]
     #[expect(
@@ -55,27 +51,24 @@ impl Engine {
         small: bool,
         hybrid_only: bool,
     ) -> PyResult<Self> {
-        let mut options = if member {
-            Options::member()
-        } else {
-            Options::default()
-        };
+        if !member {
+            return Err(invalid(
+                "every engine is a member; drop `member`, and pass open=False and punch=False to keep it to its peers",
+            ));
+        }
+        let mut options = Options::default();
         options.name = name.map(claimed_name).transpose()?;
         options.durable = durable;
-        options.open = open.unwrap_or(options.open);
+        options.closed = open == Some(false);
         options.leaf = leaf;
-        options.punch = punch.unwrap_or(options.punch);
+        options.no_punch = punch == Some(false);
         options.small = small;
-        if hybrid_only {
-            options.hybrid = Some(tom::Policy::Require);
-        }
+        options.hybrid_only = hybrid_only;
         let identity = Identity::from_seed(array("a secret", secret)?);
         let seed = tom_host::seed().map_err(std::io::Error::other)?;
         let engine = tom_embed::Engine::new(identity, options, &seed, instant(now)?);
         Ok(Self {
             inner: Box::new(engine.map_err(raised)?),
-            is_member: member,
-            has_called: false,
         })
     }
 
@@ -103,10 +96,8 @@ impl Engine {
     }
 
     fn restore(&mut self, now: f64, key: &[u8], version: u32, data: &[u8]) -> PyResult<()> {
-        let (now, key) = (instant(now)?, self.store_key(key)?);
-        self.inner
-            .restore_any(now, key, version, data)
-            .map_err(raised)
+        let (now, key) = (instant(now)?, store_key(key)?);
+        self.inner.restore(now, key, version, data).map_err(raised)
     }
 
     fn advertise(&mut self, now: f64, at: Vec<Bound<'_, PyTuple>>) -> PyResult<()> {
@@ -183,12 +174,11 @@ impl Engine {
         let message = Outgoing::new(parse("address", to)?, &data)
             .lifetime(lifetime.map(millis).transpose()?.map(Span::from_millis))
             .class(class(priority)?);
-        let sent = self.inner.send_unless_retired(instant(now)?, message);
-        Ok(sent.map_err(raised)?.ok_or_else(retired)?.0)
+        self.inner.send(instant(now)?, message).map_err(raised)
     }
 
     fn message_id(&self, id: &[u8]) -> PyResult<[u8; 16]> {
-        id_at_recipient(self.inner.address(), id)
+        array("an id", id)
     }
 
     #[pyo3(name = "_call")]
@@ -197,7 +187,6 @@ impl Engine {
             .inner
             .call(instant(now)?, json.as_bytes())
             .map_err(raised)?;
-        self.has_called = true;
         Ok(id.0)
     }
 
@@ -209,13 +198,13 @@ impl Engine {
 
     #[pyo3(signature = (now, key, version, *, ok=true))]
     fn stored(&mut self, now: f64, key: &[u8], version: u32, ok: bool) -> PyResult<()> {
-        let (now, key) = (instant(now)?, self.store_key(key)?);
-        self.inner.stored_any(now, key, version, ok).map_err(raised)
+        let (now, key) = (instant(now)?, store_key(key)?);
+        self.inner.stored(now, key, version, ok).map_err(raised)
     }
 
     fn poll(&mut self, py: Python<'_>) -> Object {
-        while let Some(polled) = self.inner.poll_all() {
-            if let Some(output) = self.convert(py, polled) {
+        while let Some(polled) = self.inner.poll() {
+            if let Some(output) = convert(py, polled) {
                 return output;
             }
         }
@@ -223,70 +212,54 @@ impl Engine {
     }
 }
 
-impl Engine {
-    /// Beside the core's records, a node that is no member has only those that its requests write.
-    fn store_key(&self, bytes: &[u8]) -> PyResult<StoreKey> {
-        let key = array("a key", bytes)?;
-        let is_known =
-            self.is_member || RecordKey::from_bytes(key).is_some() || StoreKey(key).is_above();
-        is_known
-            .then_some(StoreKey(key))
-            .ok_or_else(|| invalid(Error::BadRecord))
-    }
+fn store_key(bytes: &[u8]) -> PyResult<StoreKey> {
+    array("a key", bytes).map(StoreKey)
+}
 
-    #[expect(
-        clippy::wildcard_enum_match_arm,
-        reason = "the rest is for drivers with more than one socket"
-    )]
-    fn convert(&self, py: Python<'_>, polled: Polled) -> Option<Object> {
-        // Other programs may treat an unknown output as an error.
-        let knows_all_outputs = self.is_member || self.has_called;
-        let output = match polled {
-            Polled::Packet(to, data) => return Some(packet(py, to, &data)),
-            Polled::Output(output) => output,
-            _ => return None,
-        };
-        Some(match output {
-            Output::Message(message) => {
-                let (id, from) = (message.id.to_bytes(), message.from.to_string());
-                make(
-                    py,
-                    "Message",
-                    (
-                        id,
-                        from,
-                        message.payload,
-                        message.in_session,
-                        message.late,
-                        message.port.number(),
-                        message.protection.name(),
-                    ),
-                )
-            }
-            Output::Event(event) if knows_all_outputs || event.to_core().is_some() => {
-                events::convert(py, &event)
-            }
-            Output::Broadcast {
-                payload, neighbour, ..
-            } if knows_all_outputs => make(py, "Broadcast", (payload, neighbour.to_string())),
-            Output::Reply { id, result, .. } => {
-                make(py, "Reply", (id.0, api::to_json(&result), result.is_ok()))
-            }
-            Output::Store {
-                key,
-                version,
-                expires,
-                bytes,
-                ..
-            } => make(
-                py,
-                "Store",
-                (key.0, version, &bytes[..], expires.map(UnixTime::as_secs)),
+#[expect(
+    clippy::wildcard_enum_match_arm,
+    reason = "the rest is for drivers with more than one socket"
+)]
+fn convert(py: Python<'_>, polled: Polled) -> Option<Object> {
+    let output = match polled {
+        Polled::Packet(to, data) => return Some(packet(py, to, &data)),
+        Polled::Output(output) => output,
+    };
+    Some(match output {
+        Output::Message(message) => make(
+            py,
+            "Message",
+            (
+                id_bytes(message.id.reference),
+                message.from.to_string(),
+                message.payload,
+                message.in_session,
+                message.late,
+                message.port.number(),
+                message.protection.name(),
             ),
-            Output::Forget(key) => make(py, "Forget", (key.0,)),
-            _ => return None,
-        })
-    }
+        ),
+        Output::Event(event) => events::convert(py, &event),
+        Output::Broadcast {
+            payload, neighbour, ..
+        } => make(py, "Broadcast", (payload, neighbour.to_string())),
+        Output::Reply { id, result, .. } => {
+            make(py, "Reply", (id.0, api::to_json(&result), result.is_ok()))
+        }
+        Output::Store {
+            key,
+            version,
+            expires,
+            bytes,
+            ..
+        } => make(
+            py,
+            "Store",
+            (key.0, version, &bytes[..], expires.map(UnixTime::as_secs)),
+        ),
+        Output::Forget(key) => make(py, "Forget", (key.0,)),
+        _ => return None,
+    })
 }
 
 fn packet(py: Python<'_>, to: SocketAddr, data: &[u8]) -> Object {
@@ -325,17 +298,13 @@ fn socket_addr(tuple: &Bound<'_, PyTuple>) -> PyResult<SocketAddr> {
     Ok(addr)
 }
 
-fn retired() -> PyErr {
-    let why = "that key is retired for good; ask its person for a new invite";
-    RefusedError::new_err((why, "other", Code::Retired.name()))
-}
-
 fn raised(error: Error) -> PyErr {
     let (reason, code) = match error {
         Error::Busy => ("busy", Code::Busy),
         Error::Full => ("full", Code::OutboxFull),
         Error::NoClock => ("no_clock", Code::NoClock),
         Error::Order => ("order", Code::Invalid),
+        Error::Retired => ("other", Code::Retired),
         Error::TooLong | Error::OwnAddress | Error::UnknownId | Error::BadRecord | Error::Range => {
             return invalid(error);
         }

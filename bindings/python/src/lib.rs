@@ -18,7 +18,7 @@ mod _native {
     #[pymodule_export]
     use crate::{
         call::Call,
-        client::{Held, Node, Progress, message_id, port_number},
+        client::{Held, Node, Progress, port_number},
         engine::Engine,
         events::{Broadcasts, Events},
         line::Line,

@@ -66,7 +66,7 @@ class Blocking(unittest.TestCase):
                 sending = self.alice.send(self.bob.address, b"hi", timeout=PATIENCE)
             finally:
                 self.bob.close()
-            self.assertEqual([message.id for message in heard.result(PATIENCE)], [sending.message_id])
+            self.assertEqual([message.id for message in heard.result(PATIENCE)], [sending.id])
         self.assertRaises(ClosedError, self.bob.status)
 
     def test_an_unproven_message_can_be_followed(self) -> None:

@@ -17,7 +17,7 @@ class Carriers(unittest.TestCase):
         self.draw = random.Random(1)
         self.flipped = 0
         self.outputs: list[Output] = []
-        self.alice, self.bob = (Engine(bytes([number]) * 32, self.now, member=True) for number in (1, 2))
+        self.alice, self.bob = (Engine(bytes([number]) * 32, self.now) for number in (1, 2))
         self.lines: dict[Engine, int] = {}
         for node in self.alice, self.bob:
             node.clock(self.now, 1_800_000_000)

@@ -56,7 +56,7 @@ class Delivery(Nodes):
         send = alice.send(bob.address, bytearray(data), timeout=PATIENCE, priority="bulk")
         sending, message = await asyncio.gather(send, anext(bob.messages()))
         self.assertEqual((sending.state, message.sender, message.data), ("delivered", alice.address, data))
-        self.assertEqual(sending.message_id, message.id)
+        self.assertEqual((sending.id, sending.message_id), (message.id, message.id))
         self.assertEqual((sending.protection, message.protection), ("hybrid", "hybrid"))
         events = alice.events()
         await bob.mark_read(message)
@@ -101,7 +101,7 @@ class Delivery(Nodes):
         with self.assertRaises(KeyError):
             async with bob.hold(timeout=PATIENCE, set_aside=math.inf) as again:
                 raise KeyError
-        self.assertEqual(again.id, bad.message_id)
+        self.assertEqual(again.id, bad.id)
         _, good = await asyncio.gather(alice.send(bob.address, b"good", timeout=PATIENCE), bob.receive())
         self.assertEqual((good.data, (await bob.status()).inbox), (b"good", 1))
         self.assertNotIn(bad.state, ("delivered", "read"))

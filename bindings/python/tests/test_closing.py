@@ -57,7 +57,7 @@ class Messages(Nodes):
         await self.handling(bob, asyncio.Event())
         await soon(bob.close(timeout=0.1))
         bob = await self.node(data=self.data)
-        self.assertEqual((await bob.receive(timeout=PATIENCE)).id, sending.message_id)
+        self.assertEqual((await bob.receive(timeout=PATIENCE)).id, sending.id)
 
     async def test_a_stop_does_not_wait_for_the_job_that_asks_for_it(self) -> None:
         alice, bob = await self.pair(data=self.data)

@@ -75,7 +75,7 @@ class Codes(Provoking):
         self.assertEqual((caught.exception.code, caught.exception.retry), ("no_clock", False))
 
     async def test_not_stored(self) -> None:
-        engine, replies = Engine(b"1" * 32, 0, member=True, durable=True), list[Reply]()
+        engine, replies = Engine(b"1" * 32, 0, durable=True), list[Reply]()
         engine.clock(0, time.time())
         engine.call(0, {"do": "block", "address": ABSENT})
         while not replies and (output := engine.poll()):

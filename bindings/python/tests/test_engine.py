@@ -63,7 +63,7 @@ class Engines(unittest.TestCase):
         return [notice.event for notice in self.outputs if isinstance(notice, Notice) and notice.name == "Unreachable"]
 
     def members(self, **alices: Any) -> tuple[Engine, Engine]:
-        alice, bob = self.start(A, member=True, **alices), self.start(B, member=True, name="Bob")
+        alice, bob = self.start(A, **alices), self.start(B, member=True, name="Bob")
         bob.advertise(self.now, [B])
         invite = self.call(bob, {"do": "invite"})["invite"]
         self.assertEqual(self.call(alice, {"do": "join", "invite": invite}), {"address": bob.address, "name": "Bob"})
@@ -73,8 +73,8 @@ class Engines(unittest.TestCase):
     def received(self) -> list[tuple[str, bytes]]:
         return [(it.sender, it.data) for it in self.outputs if isinstance(it, Message)]
 
-    def test_the_longest_message_is_proven_over_a_relay(self) -> None:
-        alice, bob, relay = self.start(A), self.start(B), self.start(C)
+    def test_a_message_is_proven_over_a_relay_of_closed_nodes(self) -> None:
+        alice, bob, relay = (self.start(at, open=False, punch=False) for at in (A, B, C))
         for node in alice, bob:
             node.peer(self.now, relay.address, [C])
         data = bytes(Engine.MAX_PAYLOAD)
@@ -94,6 +94,22 @@ class Engines(unittest.TestCase):
         self.run_until(StateChanged(bob.send(self.now, alice.address, b"hi"), "delivered"))
         self.assertEqual([it.protection for it in self.outputs if isinstance(it, Message)], ["hybrid"])
 
+    def test_the_default_engine_has_post_quantum_keys(self) -> None:
+        alice, bob = self.start(A), self.start(B)
+        alice.peer(self.now, bob.address, [B])
+        self.run_until(StateChanged(alice.send(self.now, bob.address, b"hi"), "delivered"))
+        self.assertEqual([it.protection for it in self.outputs if isinstance(it, Message)], ["hybrid"])
+
+    def test_a_message_has_one_id(self) -> None:
+        alice, bob = self.members()
+        sent = alice.send(self.now, bob.address, b"hi")
+        self.run_until(StateChanged(sent, "delivered"))
+        self.assertEqual([it.id for it in self.outputs if isinstance(it, Message)], [sent])
+        self.assertEqual(alice.message_id(sent), sent)
+        absent = Engine(bytes(32), 0).address
+        waiting = alice.send(self.now, absent, b"hi")
+        self.assertEqual([it["id"] for it in self.call(alice, {"do": "outbox"})], [waiting.hex()])
+
     def test_a_message_says_its_port(self) -> None:
         alice, bob = self.members()
         opened = self.call(bob, {"do": "open_port", "port": "chat", "allow": [alice.address]})
@@ -109,7 +125,7 @@ class Engines(unittest.TestCase):
         sent = alice.send(self.now, bob.address, data)
         self.run_until(StateChanged(sent, "delivered"))
         [message] = [output for output in self.outputs if isinstance(output, Message)]
-        self.assertEqual((message.id, message.data), (alice.message_id(sent), data))
+        self.assertEqual((message.id, message.data), (sent, data))
         self.call(bob, {"do": "read", "from": alice.address, "id": message.id.hex()})
         self.run_until(StateChanged(sent, "read"))
 
@@ -123,21 +139,19 @@ class Engines(unittest.TestCase):
     def test_a_durable_member_finds_its_contact_after_a_restart(self) -> None:
         alice, bob = self.members(durable=True)
         self.run_until(lambda: any(bob.address.encode() in record.data for record in self.records.values()))
-        alice = self.start(A, member=True, durable=True)
+        alice = self.start(A, durable=True)
         for key, record in sorted(self.records.items()):
             alice.restore(self.now, key, record.version, record.data)
         self.run_until(StateChanged(alice.send(self.now, bob.address, b"hi"), "delivered"))
 
-    def test_only_a_program_that_asks_learns_of_an_unreachable_peer(self) -> None:
-        absent, later = Engine(bytes(32), 0).address, self.now + 120
+    def test_an_unreachable_peer_is_reported(self) -> None:
+        absent = Engine(bytes(32), 0).address
         self.start(A).peer(self.now, absent, [B])
-        self.run_until(lambda: self.now > later)
-        self.assertEqual(self.unreachable(), [])
-        self.assertEqual(self.call(self.start(A), {"do": "dial", "peer": f"{absent}@192.0.2.2:4433"}), {"ok": False})
+        self.run_until(self.unreachable)
         self.assertEqual([dict(event)["peer"] for event in self.unreachable()], [absent])
 
     def test_a_failed_request_raises(self) -> None:
-        node = self.start(A, member=True)
+        node = self.start(A)
         self.assertRaises(ValueError, self.call, node, {"do": "juggle"})
         self.assertRaises(RefusedError, self.call, node, {"do": "invite"})
 
@@ -181,13 +195,14 @@ class Engines(unittest.TestCase):
             self.assertRaises(ValueError, node.tick, now)
         calls: list[Callable[[], object]] = [
             lambda: Engine(b"short", 0),
-            lambda: node.send(self.now, to, bytes(Engine.MAX_PAYLOAD + 1)),
+            lambda: node.send(self.now, to, bytes(Engine.MAX_LONG_PAYLOAD + 1)),
             lambda: Engine(bytes(32), 0, name=""),
+            lambda: Engine(bytes(32), 0, member=False),
             lambda: node.send(self.now, node.address, b""),
             lambda: node.peer(self.now, to, []),
             lambda: node.peer(self.now, to, [("a name", 1)]),
             lambda: node.done(self.now, bytes(16)),
-            lambda: node.restore(self.now, bytes(17), 0, b""),
+            lambda: node.restore(self.now, bytes(16), 0, b""),
         ]
         for number, call in enumerate(calls):
             with self.subTest(number):

@@ -65,7 +65,7 @@ class Messages(RunningNodes):
             events = sender.events()
             send = sender.send(recipient.address, b"\xff\0", port="org.example.jobs", timeout=PATIENCE)
             sending, message = await asyncio.gather(send, recipient.receive(port="org.example.jobs"))
-            self.assertEqual((message.id, message.sender), (sending.message_id, sender.address))
+            self.assertEqual((message.id, message.sender), (sending.id, sender.address))
             self.assertEqual((message.data, message.port), (b"\xff\0", port["number"]))
             self.assertEqual((sending.state, sending.protection, message.protection), ("delivered", "hybrid", "hybrid"))
             await recipient.mark_read(message)

@@ -4,29 +4,21 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::net::SocketAddr;
 
-use tom_core::api::{DeliveryId, Outgoing, Protection, Record, RecordKey, Role, SocketId};
+use tom_core::api::{Outgoing, Protection, Role, SocketId};
 use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::report::Score;
 use tom_core::time::{Instant, Span};
-use tom_core::wire::{Handle, MAX_CANDIDATES, MessageId, Reference};
+use tom_core::wire::MAX_CANDIDATES;
 use tom_engine::StoreKey;
 use tom_engine::api::RequestId;
 use tom_host::Identity;
-use zeroize::Zeroizing;
 
+use crate::ids::{Unconfirmed, id_bytes};
 use crate::{Error, Options};
 
 /// The wire counts seconds in 32 bits. A later time, in milliseconds, is a mistake of units.
 const LATEST: u64 = u32::MAX as u64 * 1_000;
-
-const fn delivery_id(id: [u8; 16]) -> DeliveryId {
-    let [a, b, c, d, e, f, g, h, reference @ ..] = id;
-    DeliveryId {
-        sender: Handle([a, b, c, d, e, f, g, h]),
-        reference: Reference(reference),
-    }
-}
 
 /// A node with its Noise links. Call [`poll`](Self::poll) until it returns `None` before you sleep.
 ///
@@ -36,8 +28,7 @@ pub struct Engine {
     pub(crate) durable: bool,
     /// At most one for each transfer.
     pub(crate) file_jobs: VecDeque<tom_engine::FileJob>,
-    /// The bytes of the latest output.
-    pub(crate) bytes: Zeroizing<Vec<u8>>,
+    pub(crate) unconfirmed: Unconfirmed,
     /// The longest packet of each attached carrier, or 0 for a byte stream. The engine bounds their number.
     pub(crate) carriers: BTreeMap<u32, usize>,
     /// The latest output for a carrier.
@@ -57,7 +48,7 @@ impl Engine {
             inner: built.map_err(|_| Error::Range)?,
             durable: options.durable,
             file_jobs: VecDeque::new(),
-            bytes: Zeroizing::default(),
+            unconfirmed: Unconfirmed::default(),
             carriers: BTreeMap::new(),
             carried: Vec::new(),
         })
@@ -97,12 +88,7 @@ impl Engine {
     }
 
     /// Restores a stored record. Restore records in key order, after [`clock`](Self::clock) and before other inputs.
-    pub fn restore(&mut self, now: Instant, record: Record<'_>) -> Result<(), Error> {
-        self.restore_any(now, record.key.into(), record.version, record.bytes)
-    }
-
-    /// Like [`restore`](Self::restore), but also accepts the records of [`Options::remember`].
-    pub fn restore_any(
+    pub fn restore(
         &mut self,
         now: Instant,
         key: StoreKey,
@@ -165,56 +151,38 @@ impl Engine {
         Ok(())
     }
 
-    /// Queues a message. On a durable node, it is neither safe nor sent until its record is stored.
-    pub fn send(&mut self, now: Instant, message: Outgoing<'_>) -> Result<MessageId, Error> {
-        Ok(self.inner.send(checked(now)?, message)?)
-    }
-
-    /// Like [`send`](Self::send), but `None` if the recipient's key is retired. [`Error`] cannot grow, so `send` reports
-    /// that as [`Error::Range`].
-    #[doc(hidden)]
-    pub fn send_unless_retired(
-        &mut self,
-        now: Instant,
-        message: Outgoing<'_>,
-    ) -> Result<Option<MessageId>, Error> {
-        use tom_core::error::{Misuse, Refusal};
-        match self.inner.send(checked(now)?, message) {
-            Err(Refusal::Misuse(Misuse::Retired)) => Ok(None),
-            sent => Ok(Some(sent?)),
-        }
+    /// Queues a message, and returns its id. On a durable node, it is neither safe nor sent until its record is stored.
+    pub fn send(&mut self, now: Instant, message: Outgoing<'_>) -> Result<[u8; 16], Error> {
+        let id = self.inner.send(checked(now)?, message)?;
+        Ok(id_bytes(id.reference()))
     }
 
     /// Starts a [request](tom_engine::api::request) that is given as JSON. Its reply comes from
-    /// [`poll_all`](Self::poll_all).
+    /// [`poll`](Self::poll).
     pub fn call(&mut self, now: Instant, json: &[u8]) -> Result<RequestId, Error> {
         Ok(self.inner.request_json(checked(now)?, json)?)
     }
 
     /// Confirms that the application has safely received a message. A volatile node then acknowledges it. A durable
     /// node acknowledges it when its record is stored, and never earlier.
+    ///
+    /// If messages of several senders have this id, none counts as confirmed until there has been a call for each.
     pub fn done(&mut self, now: Instant, id: [u8; 16]) -> Result<(), Error> {
-        Ok(self.inner.confirm(checked(now)?, delivery_id(id))?)
+        checked(now)?;
+        for message in self.unconfirmed.confirm(id).ok_or(Error::UnknownId)? {
+            self.inner.confirm(now, message)?;
+        }
+        Ok(())
     }
 
     /// How a received message was encrypted. `None` once it is [`done`](Self::done), and for an unknown id.
-    pub fn protection(&mut self, id: [u8; 16]) -> Option<Protection> {
-        self.inner.core().protection_of(delivery_id(id))
+    #[must_use]
+    pub fn protection(&self, id: [u8; 16]) -> Option<Protection> {
+        self.unconfirmed.protection(id)
     }
 
-    /// Answers an [`Output::Store`](crate::Output::Store). After a failure the record is offered again.
+    /// Answers an [`Output::Store`](tom_engine::Output::Store). After a failure the record is offered again.
     pub fn stored(
-        &mut self,
-        now: Instant,
-        key: RecordKey,
-        version: u32,
-        ok: bool,
-    ) -> Result<(), Error> {
-        self.stored_any(now, key.into(), version, ok)
-    }
-
-    /// Like [`stored`](Self::stored), but also accepts the records of [`Options::remember`].
-    pub fn stored_any(
         &mut self,
         now: Instant,
         key: StoreKey,
@@ -230,7 +198,7 @@ impl Engine {
 }
 
 impl fmt::Debug for Engine {
-    /// Leaves out the buffer, which holds secrets.
+    /// Leaves out the buffers, which may hold secrets.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.inner.fmt(f)
     }

@@ -15,11 +15,9 @@ pub enum Error {
     /// The engine has no wall time.
     #[error("the node has no wall time; set its clock first")]
     NoClock,
-    /// The payload is longer than [`MAX_PAYLOAD`](crate::MAX_PAYLOAD), or than
-    /// [`MAX_LONG_PAYLOAD`](crate::MAX_LONG_PAYLOAD) on a node for long messages.
+    /// The payload is longer than [`MAX_LONG_PAYLOAD`](crate::MAX_LONG_PAYLOAD), or than its recipient is known to accept.
     #[error(
-        "the payload is longer than {} bytes, or {} on a node for long messages",
-        crate::MAX_PAYLOAD,
+        "the payload is longer than {} bytes, or than its recipient is known to accept",
         crate::MAX_LONG_PAYLOAD
     )]
     TooLong,
@@ -35,12 +33,12 @@ pub enum Error {
     /// The node is not durable, or a record was restored too late.
     #[error("records need a durable node, and are restored first, sorted by key")]
     Order,
-    /// A time, a lifetime or the number of addresses is out of range, or the recipient's key is retired. The request
-    /// `submit` has a code of its own for that.
-    #[error(
-        "a time, a lifetime or the number of addresses is out of range, or the recipient's key is retired"
-    )]
+    /// A time, a lifetime or the number of addresses is out of range.
+    #[error("a time, a lifetime or the number of addresses is out of range")]
     Range,
+    /// The recipient's key is retired.
+    #[error("that key is retired for good; ask its person for a new invite")]
+    Retired,
 }
 
 impl From<Refusal> for Error {
@@ -54,6 +52,7 @@ impl From<Refusal> for Error {
             Refusal::Misuse(Misuse::UnknownId) => Self::UnknownId,
             Refusal::Misuse(Misuse::BadRecord) => Self::BadRecord,
             Refusal::Misuse(Misuse::OutOfOrder | Misuse::NotDurable) => Self::Order,
+            Refusal::Misuse(Misuse::Retired) => Self::Retired,
             Refusal::Misuse(_) | _ => Self::Range,
         }
     }

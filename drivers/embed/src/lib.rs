@@ -6,7 +6,7 @@
 //!
 //! ```
 //! use tom_embed::tom_core::{api::Outgoing, time::Instant};
-//! use tom_embed::{Engine, Identity, Options, Output};
+//! use tom_embed::{Engine, Identity, Options, Polled};
 //!
 //! let (now, seed) = (Instant::ZERO, tom_host::seed()?);
 //! let mut engine = Engine::new(Identity::generate()?, Options::default(), &seed, now)?;
@@ -14,8 +14,8 @@
 //! let friend = Identity::generate()?.address();
 //! engine.peer(now, &friend, &["192.0.2.7:4433".parse()?])?;
 //! engine.send(now, Outgoing::new(friend, b"hi"))?;
-//! while let Some((output, bytes)) = engine.poll() {
-//!     if let Output::Packet { to } = output {
+//! while let Some(polled) = engine.poll() {
+//!     if let Polled::Packet(to, bytes) = polled {
 //!         println!("send {} bytes to {to}", bytes.len());
 //!     }
 //! }
@@ -25,21 +25,21 @@
 mod carrier;
 mod engine;
 mod error;
+mod ids;
 mod options;
 mod output;
 
 pub use carrier::{CarrierError, CarrierOptions, Medium};
 pub use engine::Engine;
 pub use error::Error;
+pub use ids::id_bytes;
 pub use options::Options;
-pub use output::{Output, Polled};
+pub use output::Polled;
 pub use tom_core;
 pub use tom_engine;
 pub use tom_host::Identity;
 
-/// The maximum length of a packet, payload or record from [`Engine::poll`], unless [`Options::long`] is set.
-pub const MAX_OUTPUT: usize = 4_096;
-/// The longest payload of a message, which must fit in one packet without [`Options::long`].
+/// The longest payload that fits in one packet, and so needs no recipient or relay that carries long messages.
 pub const MAX_PAYLOAD: usize = 1_066;
-/// The longest payload with [`Options::long`].
+/// The longest payload of a message.
 pub const MAX_LONG_PAYLOAD: usize = 65_399;

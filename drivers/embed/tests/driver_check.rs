@@ -1,11 +1,11 @@
 //! The engine under the kit that checks drivers.
 
-use tom_core::driver_check::{End, Part, Plan, Subject, run};
 use tom_core::identity::PublicKey;
 use tom_core::time::Span;
 use tom_embed::Options;
+use tom_engine::driver_check::{End, Part, Plan, Subject, run};
 
-use crate::net::{Net, options, place};
+use crate::net::{Net, place};
 
 struct Two(Net, Options);
 
@@ -36,25 +36,13 @@ impl Subject for Two {
 }
 
 #[test]
-fn volatile_and_durable_engines_keep_the_rules_for_drivers() {
-    for (seed, durable) in [(31, false), (32, true)] {
-        let mut two = Two(Net::empty(), options(|it| it.durable = durable));
-        let report = run(&mut two, Plan::full(seed));
-        report.assert_clean();
-        assert_eq!(report.provoked().restarts, if durable { 4 } else { 2 });
-    }
-}
-
-#[test]
-fn a_member_does_the_duties_of_an_engines_driver() {
+fn volatile_and_durable_engines_do_the_duties_of_a_driver() {
     for (seed, durable) in [(33, false), (34, true)] {
-        let mut member = Options::member();
-        member.durable = durable;
-        member.files = true;
-        let mut net = Net::empty();
-        for host in &mut net.hosts {
-            host.whole_disk = Some(Default::default());
-        }
-        tom_engine::driver_check::run(&mut Two(net, member), Plan::full(seed)).assert_clean();
+        let mut options = Options::default();
+        options.durable = durable;
+        options.files = true;
+        let report = run(&mut Two(Net::empty(), options), Plan::full(seed));
+        report.assert_clean();
+        assert_eq!(report.provoked.restarts, if durable { 4 } else { 2 });
     }
 }

@@ -34,7 +34,7 @@ fn a_file_that_is_asked_for_crosses_a_relay() {
 
 fn first_transfer(net: &mut Net) -> String {
     net.call(2, |it, now| it.call(now, br#"{"do":"transfers"}"#));
-    match net.engine(2).poll_all() {
+    match net.engine(2).poll() {
         Some(Polled::Output(Output::Reply {
             result: Ok(Reply::Transfers(all)),
             ..

@@ -2,8 +2,9 @@
 
 use std::net::SocketAddr;
 
-use tom_core::api::{Event, Outgoing, Policy, RecordKey, RecordKind, Role};
-use tom_embed::{Error, MAX_PAYLOAD, Options};
+use tom_core::api::{Event, Outgoing, RecordKey, RecordKind, Role};
+use tom_embed::{Error, MAX_LONG_PAYLOAD, MAX_PAYLOAD};
+use tom_engine::StoreKey;
 
 use crate::net::{Net, address, options, place};
 
@@ -18,19 +19,48 @@ fn converse(net: &mut Net) {
 #[test]
 fn the_longest_message_crosses_a_relay() {
     let mut net = Net::line(options(|_| {}));
-    converse(&mut net);
-    assert_eq!(net.hosts[0].received, [[7; MAX_PAYLOAD]]);
-    let (now, long) = (net.now, Outgoing::new(address(2), &[7; MAX_PAYLOAD + 1]));
-    assert_eq!(net.engine(0).send(now, long), Err(Error::TooLong));
+    let longest = vec![7; MAX_LONG_PAYLOAD];
+    let id = net.send(0, address(2), &longest);
+    net.run(20);
+    assert!(net.is_proven(0, id));
+    assert!(net.hosts[2].received == [longest]);
+    let (now, too_long) = (net.now, vec![7; MAX_LONG_PAYLOAD + 1]);
+    let refused = net
+        .engine(0)
+        .send(now, Outgoing::new(address(2), &too_long));
+    assert_eq!(refused, Err(Error::TooLong));
 }
 
 #[test]
-fn a_node_with_a_members_policy_talks_with_one_that_takes_only_hybrid_messages() {
-    let mut net = Net::line(options(|it| it.hybrid = Options::member().hybrid));
-    net.start(2, [2; 32], options(|it| it.hybrid = Some(Policy::Require)));
+fn a_node_talks_with_one_that_takes_only_hybrid_messages() {
+    let mut net = Net::line(options(|_| {}));
+    net.start(2, [2; 32], options(|it| it.hybrid_only = true));
     net.call(2, |it, now| it.peer(now, &address(1), &[place(1)]));
     net.run(1);
     converse(&mut net);
+}
+
+#[test]
+fn a_sender_who_copies_an_id_makes_no_false_proof() {
+    let mut net = Net::empty();
+    net.start(1, [1; 32], options(|_| {}));
+    net.hosts[1].unconfirmed = Some(Vec::new());
+    // Two senders with one seed draw the same id.
+    let [id, copy] = [0, 2].map(|host| {
+        net.starts = 1;
+        net.start(host, [host as u8; 32], options(|_| {}));
+        let id = net.send(host, address(1), b"hi");
+        net.call(host, |it, now| it.peer(now, &address(1), &[place(1)]));
+        id
+    });
+    assert_eq!(id, copy);
+    net.run(20);
+    assert_eq!(net.hosts[1].unconfirmed, Some(vec![id, id]));
+    for is_last in [false, true] {
+        net.call(1, |it, now| it.done(now, id));
+        net.run(20);
+        assert_eq!([0, 2].map(|host| net.is_proven(host, id)), [is_last; 2]);
+    }
 }
 
 #[test]
@@ -54,12 +84,9 @@ fn a_confirmed_message_is_not_acknowledged_until_its_record_is_stored() {
         net.hosts[2].disk_full = false;
         net.run(120);
         assert!(net.is_proven(0, id));
-        assert!(
-            net.hosts[2]
-                .disk
-                .keys()
-                .all(|key| key.kind != RecordKind::Inbox)
-        );
+        let keys = net.hosts[2].disk.keys();
+        let mut records = keys.filter_map(|key| RecordKey::from_bytes(key.0));
+        assert!(records.all(|key| key.kind != RecordKind::Inbox));
     }
 }
 
@@ -73,8 +100,8 @@ fn unsafe_addresses_of_a_contact_never_reach_the_caller() {
         "203.0.113.5:9",
     ];
     let named: [SocketAddr; 5] = named.map(|it| it.parse().unwrap());
-    for punch in [false, true] {
-        let mut net = Net::line(options(|it| it.punch = punch));
+    for no_punch in [true, false] {
+        let mut net = Net::line(options(|it| it.no_punch = no_punch));
         net.call(0, |it, now| it.advertise(now, &named[4..]));
         net.call(2, |it, now| it.advertise(now, &named));
         converse(&mut net);
@@ -85,7 +112,7 @@ fn unsafe_addresses_of_a_contact_never_reach_the_caller() {
 
 #[test]
 fn nodes_behind_firewalls_punch_a_direct_link() {
-    let mut net = Net::line(options(|it| it.punch = true));
+    let mut net = Net::line(options(|it| it.no_punch = false));
     net.hosts[0].firewall = true;
     net.hosts[2].firewall = true;
     converse(&mut net);
@@ -96,7 +123,7 @@ fn nodes_behind_firewalls_punch_a_direct_link() {
 
 #[test]
 fn a_relay_in_an_open_network_gets_a_role_and_a_score() {
-    let mut net = Net::line(options(|it| it.open = true));
+    let mut net = Net::line(options(|it| it.closed = false));
     net.call(1, |it, now| it.advertise(now, &[place(1)]));
     net.run(30);
     converse(&mut net);
@@ -119,7 +146,7 @@ fn answers_wait_in_a_bounded_queue_until_restoring_ends() {
     let mut net = Net::empty();
     net.start(0, [0; 32], options(|it| it.durable = true));
     let (now, engine) = (net.now, net.engine(0));
-    let key = RecordKey::from_bytes([1; 17]).unwrap();
+    let key = StoreKey([1; 17]);
     let refused = (0..20_000).position(|n| engine.stored(now, key, n, true) == Err(Error::Busy));
     assert_eq!((refused, engine.deadline()), (Some(16_384), Some(now)));
     engine.tick(now).unwrap();

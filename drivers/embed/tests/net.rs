@@ -3,27 +3,26 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
-use tom_core::api::{Event, MessageState, Outgoing, Record, RecordKey};
+use tom_core::api::{Event, MessageState, Outgoing};
 use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
-use tom_core::wire::MessageId;
-use tom_embed::{Engine, Error, Identity, Options, Output, Polled};
-use tom_engine::StoreKey;
+use tom_embed::{Engine, Error, Identity, Options, Polled, id_bytes};
+use tom_engine::{Output, StoreKey};
 
 use crate::network::Network;
 
 #[derive(Default)]
 pub(crate) struct Host {
     pub(crate) engine: Option<Engine>,
-    pub(crate) disk: BTreeMap<RecordKey, (u32, Vec<u8>)>,
+    pub(crate) disk: BTreeMap<StoreKey, (u32, Vec<u8>)>,
     pub(crate) disk_full: bool,
-    /// Takes every kind of output, as C and Python do, and has the records that only those bring.
-    pub(crate) whole_disk: Option<BTreeMap<StoreKey, (u32, Vec<u8>)>>,
     /// Admits only packets from addresses that it has sent to.
     pub(crate) firewall: bool,
     pub(crate) sent_to: BTreeSet<SocketAddr>,
     pub(crate) received: Vec<Vec<u8>>,
+    /// With a list, the ids of messages go there, and the test confirms them.
+    pub(crate) unconfirmed: Option<Vec<[u8; 16]>>,
     pub(crate) events: Vec<Event>,
 }
 
@@ -32,7 +31,8 @@ pub(crate) struct Net {
     pub(crate) now: Instant,
     /// Sender, destination and bytes. They arrive without delay.
     packets: Network<Instant, (usize, SocketAddr, Vec<u8>)>,
-    starts: u8,
+    /// The seed of the latest start.
+    pub(crate) starts: u8,
 }
 
 pub(crate) fn place(host: usize) -> SocketAddr {
@@ -43,9 +43,12 @@ pub(crate) fn address(host: usize) -> PublicKey {
     Identity::from_seed([host as u8; 32]).address()
 }
 
+/// Closed and without hole punching, so that a line of nodes stays a line.
 pub(crate) fn options(change: impl Fn(&mut Options)) -> Options {
     let mut options = Options::default();
     options.small = true;
+    options.closed = true;
+    options.no_punch = true;
     change(&mut options);
     options
 }
@@ -78,22 +81,10 @@ impl Net {
         engine
             .clock(now, 1_800_000_000_000 + now.as_millis())
             .unwrap();
-        for (key, (version, bytes)) in self.hosts[host].whole_disk.iter().flatten() {
-            engine.restore_any(now, *key, *version, bytes).unwrap();
+        for (key, (version, bytes)) in &self.hosts[host].disk {
+            engine.restore(now, *key, *version, bytes).unwrap();
         }
         self.hosts[host].engine = Some(engine);
-        for (key, (version, ref bytes)) in self.hosts[host].disk.clone() {
-            self.call(host, |it, now| {
-                it.restore(
-                    now,
-                    Record {
-                        key,
-                        version,
-                        bytes,
-                    },
-                )
-            });
-        }
     }
 
     pub(crate) fn engine(&mut self, host: usize) -> &mut Engine {
@@ -114,15 +105,14 @@ impl Net {
         }
     }
 
-    pub(crate) fn send(&mut self, host: usize, to: PublicKey, payload: &[u8]) -> MessageId {
+    pub(crate) fn send(&mut self, host: usize, to: PublicKey, payload: &[u8]) -> [u8; 16] {
         self.call(host, |it, now| it.send(now, Outgoing::new(to, payload)))
     }
 
-    pub(crate) fn is_proven(&self, host: usize, id: MessageId) -> bool {
-        let state = MessageState::Delivered;
-        self.hosts[host]
-            .events
-            .contains(&Event::Message { id, state })
+    pub(crate) fn is_proven(&self, host: usize, sent: [u8; 16]) -> bool {
+        self.hosts[host].events.iter().any(|event| {
+            matches!(event, Event::Message { id, state: MessageState::Delivered } if id_bytes(id.reference()) == sent)
+        })
     }
 
     pub(crate) fn run(&mut self, seconds: u64) {
@@ -168,59 +158,40 @@ impl Host {
         self.engine.is_some() && (!self.firewall || self.sent_to.contains(&from))
     }
 
-    fn drain_all(&mut self, now: Instant) -> Vec<(SocketAddr, Vec<u8>)> {
-        use tom_engine::Output as Any;
-        let mut packets = Vec::new();
-        while let (Some(engine), Some(disk)) = (&mut self.engine, &mut self.whole_disk)
-            && let Some(polled) = engine.poll_all()
-        {
-            if let Polled::Packet(to, bytes) = polled {
-                packets.push((to, bytes));
-            } else if let Polled::Output(Any::Message(message)) = polled {
-                engine.done(now, message.id.to_bytes()).unwrap();
-                self.received.push(message.payload);
-            } else if let Polled::Output(Any::Store {
-                key,
-                version,
-                bytes,
-                ..
-            }) = polled
-            {
-                disk.insert(key, (version, bytes.to_vec()));
-                engine.stored_any(now, key, version, true).unwrap();
-            } else if let Polled::Output(Any::Forget(key)) = polled {
-                disk.remove(&key);
-            }
-        }
-        packets
-    }
-
     fn drain(&mut self, now: Instant) -> Vec<(SocketAddr, Vec<u8>)> {
-        if self.whole_disk.is_some() {
-            return self.drain_all(now);
-        }
         let mut packets = Vec::new();
         while let Some(engine) = &mut self.engine
-            && let Some((output, bytes)) = engine.poll()
+            && let Some(polled) = engine.poll()
         {
-            match output {
-                Output::Packet { to } => {
+            match polled {
+                Polled::Packet(to, bytes) => {
                     self.sent_to.insert(to);
-                    packets.push((to, bytes.to_vec()));
+                    packets.push((to, bytes));
                 }
-                Output::Message { id, .. } => {
-                    self.received.push(bytes.to_vec());
-                    engine.done(now, id).unwrap();
-                    assert_eq!(engine.done(now, id), Err(Error::UnknownId));
+                Polled::Output(Output::Message(message)) => {
+                    let id = id_bytes(message.id.reference);
+                    self.received.push(message.payload);
+                    if let Some(unconfirmed) = &mut self.unconfirmed {
+                        unconfirmed.push(id);
+                    } else {
+                        engine.done(now, id).unwrap();
+                        assert_eq!(engine.done(now, id), Err(Error::UnknownId));
+                    }
                 }
-                Output::Event(event) => self.events.push(event),
-                Output::Store { key, version, .. } => {
+                Polled::Output(Output::Event(event)) => self.events.extend(event.to_core()),
+                Polled::Output(Output::Store {
+                    key,
+                    version,
+                    bytes,
+                    ..
+                }) => {
                     if !self.disk_full {
                         self.disk.insert(key, (version, bytes.to_vec()));
                     }
                     engine.stored(now, key, version, !self.disk_full).unwrap();
                 }
-                Output::Forget { key } => _ = self.disk.remove(&key),
+                Polled::Output(Output::Forget(key)) => _ = self.disk.remove(&key),
+                Polled::Output(_) => {}
             }
         }
         packets

@@ -20,7 +20,6 @@ from ._errors import ClosedError, InvalidError, RefusedError, UnknownOutcomeErro
 from ._files import Offers, Transfer, absolute, wait_for_room_ms
 from ._groups import Group, Post
 from ._local.node import RunningNode
-from ._native import message_id
 from ._own import OwnNode
 from ._pages import Feed
 from ._streams import StreamWriter
@@ -30,8 +29,6 @@ from ._waiting import Stream, arrivals
 from ._watches import Watches
 
 _PROVEN = ("delivered", "read")
-# The part of a message's id that `Sending.id` and the JSON have in common.
-_REFERENCE_DIGITS = 16
 
 
 def _as_list(texts: str | Iterable[str]) -> list[str]:
@@ -199,7 +196,7 @@ class Client(AsyncCalls):
                 raise
             # The message may still leave, so it is not refused.
             raise coded(UnprovenError(str(refusal)), refusal.code) from None
-        return Sending(backend, self, progress)
+        return Sending(backend, progress)
 
     async def _reason_for(self, id: bytes) -> str | None:
         """Why a message waits. Sends that end together share one look at the outbox."""
@@ -207,12 +204,12 @@ class Client(AsyncCalls):
         async def look() -> dict[str, str]:
             with suppress(ClosedError, Away):
                 outbox = await self._started().unless_away(self.call({"do": "outbox"}), deadline_after(0))
-                return {it["id"][:_REFERENCE_DIGITS]: it["reason"] for it in outbox}
+                return {it["id"]: it["reason"] for it in outbox}
             return {}
 
         if self._reasons is None or self._reasons.done():
             self._reasons = asyncio.ensure_future(look())
-        return (await asyncio.shield(self._reasons)).get(id.hex()[:_REFERENCE_DIGITS])
+        return (await asyncio.shield(self._reasons)).get(id.hex())
 
     async def submit(
         self,
@@ -509,10 +506,9 @@ async def attach(path: str | os.PathLike[str], *, reconnect_timeout: float | Non
 class Sending:
     """The progress of an outgoing message. The node sends it whether or not this object is kept."""
 
-    def __init__(self, bridge: Backend, node: Client, progress: Progress) -> None:
+    def __init__(self, bridge: Backend, progress: Progress) -> None:
         # The node runs for as long as its bridge is kept, and so for as long as this can be awaited.
         self._bridge = bridge
-        self._node_address = node.address
         self._progress = progress
 
     def __repr__(self) -> str:
@@ -520,13 +516,13 @@ class Sending:
 
     @property
     def id(self) -> bytes:
-        """The message's id in `Client.outbox` and for `Client.recall`."""
+        """The message's id, which is the same at both ends."""
         return self._progress.now()[0]
 
     @property
     def message_id(self) -> bytes:
-        """The `Message.id` that the recipient sees."""
-        return message_id(self._node_address, self.id)
+        """The `Message.id` that the recipient sees, which is `id`."""
+        return self.id
 
     @property
     def state(self) -> State:

@@ -6,25 +6,25 @@ from typing_extensions import Self, disjoint_base
 
 from ._types import Broadcast, Carrier, Endpoint, Event, Message, Output, Priority, Role, Score, State, Status, Unsettled
 
-__all__ = ["Broadcasts", "Call", "Engine", "Events", "Held", "Line", "Node", "Progress", "Worker", "message_id", "port_number"]
+__all__ = ["Broadcasts", "Call", "Engine", "Events", "Held", "Line", "Node", "Progress", "Worker", "port_number"]
 
 _T = TypeVar("_T")
 
-def message_id(sender: str, id: bytes) -> bytes: ...
 def port_number(port: str | None) -> int: ...
 
 @disjoint_base
 class Engine:
     MAX_PAYLOAD: ClassVar[int]
+    """The longest payload that fits in one packet, and so needs no recipient or relay that carries long messages."""
     MAX_LONG_PAYLOAD: ClassVar[int]
-    """The longest payload on an engine that was created with `member`."""
+    """The longest payload."""
 
     def __new__(
         cls,
         secret: bytes,
         now: float,
         *,
-        member: bool = False,
+        member: bool = True,
         name: str | None = None,
         durable: bool = False,
         open: bool | None = None,
@@ -35,10 +35,10 @@ class Engine:
     ) -> Self:
         """`secret` is the identity: 32 random bytes.
 
-        A `member` carries long messages and remembers its contacts, and `open` and `punch` are its defaults.
-        `name` is claimed in the open network and in invites. `durable` asks you to store records, `open` joins the
-        open network, `leaf` relays nothing, `punch` tries direct links through NATs, and `small` uses small tables.
-        `hybrid_only` sends and takes only messages with post-quantum encryption, which a `member` otherwise prefers.
+        Every engine is a full member, like a `Client`, so `member` cannot be false. `name` is claimed in the open
+        network and in invites. `durable` asks you to store records, `leaf` relays nothing, and `small` uses small tables.
+        `open=False` stays out of the open network, and `punch=False` tries no direct links through NATs.
+        `hybrid_only` sends and takes only messages with post-quantum encryption, which the node otherwise prefers.
         """
     @property
     def address(self) -> str:
@@ -79,10 +79,13 @@ class Engine:
     ) -> bytes:
         """Accepts a message and returns its id. `StateChanged` reports its progress."""
     def message_id(self, id: bytes) -> bytes:
-        """The `Message.id` that the recipient sees, for an id from `send`."""
+        """The `Message.id` that the recipient sees, for an id from `send`. The two are the same."""
     def _call(self, now: float, json: str) -> int: ...
     def done(self, now: float, id: bytes) -> None:
-        """Confirms a `Message`. Unless this node is durable, the sender gets its proof only then."""
+        """Confirms a `Message`. Unless this node is durable, the sender gets its proof only then.
+
+        If messages of several senders have this id, none counts as confirmed until you have called this for each.
+        """
     def stored(self, now: float, key: bytes, version: int, *, ok: bool = True) -> None:
         """Answers a `Store`."""
     def poll(self) -> Output | None:
@@ -122,7 +125,7 @@ class Node:
     def events(self) -> Events: ...
     def broadcasts(self) -> Broadcasts: ...
     def call(self, json: str) -> Call[str]: ...
-    def mark_read(self, sender: str, handle: bytes, reference: bytes) -> Call[object]: ...
+    def mark_read(self, sender: str, id: bytes) -> Call[object]: ...
     def recall(self, id: bytes) -> Call[object]: ...
     def outbox(self) -> Call[list[Unsettled]]: ...
     def join(self, invite: str) -> Call[str]: ...

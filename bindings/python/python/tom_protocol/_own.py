@@ -56,7 +56,7 @@ class OwnNode(Backend):
         return lambda: self._bridge.run(broadcasts.next())
 
     async def mark_read(self, message: Message) -> None:
-        await self._bridge.run(self._node.mark_read(message.sender, message.id[:8], message.id[8:]))
+        await self._bridge.run(self._node.mark_read(message.sender, message.id))
 
     async def outbox(self) -> list[Unsettled]:
         return await self._bridge.run(self._node.outbox())

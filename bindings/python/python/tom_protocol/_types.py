@@ -40,7 +40,7 @@ class Message:
     """A decrypted message from an authenticated sender."""
 
     id: bytes
-    """Stays the same if the message is handed out again."""
+    """The same as at the sender. Senders choose their ids, so recognise a repeated message by `sender` and `id`."""
     sender: str
     data: bytes = field(repr=False)
     in_session: bool

@@ -260,12 +260,12 @@ class Sending:
 
     @property
     def id(self) -> bytes:
-        """The message's id in `Client.outbox` and for `Client.recall`."""
+        """The message's id, which is the same at both ends."""
         return self._sending.id
 
     @property
     def message_id(self) -> bytes:
-        """The `Message.id` that the recipient sees."""
+        """The `Message.id` that the recipient sees, which is `id`."""
         return self._sending.message_id
 
     @property

@@ -44,8 +44,5 @@ class Engine(_native.Engine):
     __slots__ = ()
 
     def call(self, now: float, request: api.Request) -> int:
-        """Starts a request. One `Reply` with the returned number follows.
-
-        From its first request on, an engine created without `member` also returns `Broadcast` and every `Notice`.
-        """
+        """Starts a request. One `Reply` with the returned number follows."""
         return self._call(now, json.dumps(request))

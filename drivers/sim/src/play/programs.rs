@@ -1,6 +1,6 @@
-//! The nodes of programs that use a binding's `Engine`.
+//! The nodes of programs that use a binding's `Engine`, and of those that strip `tom-engine` down themselves.
 //!
-//! `tom-embed` sets those up, and is not published. So its recipe is repeated here, and a test compares the two.
+//! `tom-embed` sets the former up, and is not published. So its recipe is repeated here, and a test compares the two.
 
 use tom_core::config::{CARRIED_BY_ALL, NetworkSettings, Profile};
 use tom_core::storage::Capacities;
@@ -78,19 +78,9 @@ fn end_membership(setup: &mut Setup) {
 
 #[test]
 fn programs_are_set_up_as_the_bindings_do_it() {
-    for settings in [
-        Settings::Member,
-        Settings::Leaf,
-        Settings::SmallMember,
-        Settings::NoMember,
-        Settings::LeafNoMember,
-    ] {
+    for settings in [Settings::Member, Settings::Leaf, Settings::SmallMember] {
         let own = Options::of(settings);
-        let mut options = if own.member {
-            tom_embed::Options::member()
-        } else {
-            tom_embed::Options::default()
-        };
+        let mut options = tom_embed::Options::default();
         options.durable = true;
         options.files = true;
         options.leaf = own.leaf;

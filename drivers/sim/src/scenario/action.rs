@@ -506,13 +506,13 @@ pub enum Settings {
     Phone,
     /// Its tables are about as small as they can be.
     Small,
-    /// It is a program with a binding's durable `Engine`, and the option `member`.
+    /// It is a program with a binding's durable `Engine`.
     Member,
     /// That, with the option `leaf`.
     Leaf,
     /// That, with the option `small`.
     SmallMember,
-    /// Such a program without the option `member`: closed, classical, and for short messages.
+    /// A program with `tom-engine` and a `Setup` of its own: closed, classical, and for short messages.
     NoMember,
     /// That, with the option `leaf`.
     LeafNoMember,

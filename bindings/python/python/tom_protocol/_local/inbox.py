@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .._errors import CodedError
-from .._native import message_id, port_number
+from .._native import port_number
 from .._types import Message
 from .connection import Connection
 from .lines import Lost, encode
@@ -25,6 +25,13 @@ _REMEMBERED = 4_096
 _GIVE_BACK = 1
 _HANDOVER = 0.05
 _LONGEST_HANDOVER = 1
+
+_Key = tuple[str, bytes]
+
+
+def _key(message: Message) -> _Key:
+    """An id alone will not do, since one sender can copy another's."""
+    return message.sender, message.id
 
 
 @dataclass(eq=False)
@@ -64,9 +71,9 @@ class Inbox:
         self._ready: deque[Received] = deque()
         self._readers: OrderedDict[asyncio.Future[None], None] = OrderedDict()
         self._in_use: set[Received] = set()
-        self._unbound: dict[bytes, Received] = {}
+        self._unbound: dict[_Key, Received] = {}
         """Those in use whose listener has ended."""
-        self._confirmed: OrderedDict[bytes, None] = OrderedDict()
+        self._confirmed: OrderedDict[_Key, None] = OrderedDict()
         self._must_listen = False
         self._handed_over_by = 0.0
         self._recent_demand = 0
@@ -96,7 +103,7 @@ class Inbox:
             self._advance()
 
     def confirm(self, received: Received) -> None:
-        self._confirmed[received.message().id] = None
+        self._confirmed[_key(received.message())] = None
         if len(self._confirmed) > _REMEMBERED:
             self._confirmed.popitem(last=False)
         if listener := received.listener:
@@ -139,7 +146,7 @@ class Inbox:
 
     def _let_go(self, received: Received) -> None:
         self._in_use.remove(received)
-        self._unbound.pop(received.message().id, None)
+        self._unbound.pop(_key(received.message()), None)
         if listener := received.listener:
             listener.in_use -= 1
             # Two listeners would mix up the order of messages.
@@ -191,9 +198,9 @@ class Inbox:
             self._take(listener, self._message(line["message"]))
 
     def _take(self, listener: _Listener, message: Message) -> None:
-        if message.id in self._confirmed:
+        if _key(message) in self._confirmed:
             self._write_taken(listener, message)
-        elif received := self._unbound.pop(message.id, None):
+        elif received := self._unbound.pop(_key(message), None):
             received.listener = listener
             listener.in_use += 1
             listener.unconfirmed.add(received)
@@ -203,12 +210,12 @@ class Inbox:
         self._advance()
 
     def _message(self, fields: Any) -> Message:
-        id, data = message_id(fields["from"], bytes.fromhex(fields["id"])), bytes.fromhex(fields["hex"])
+        id, data = bytes.fromhex(fields["id"]), bytes.fromhex(fields["hex"])
         late = fields.get("late", False)
         return Message(id, fields["from"], data, fields["in_session"], late, self._port_number, fields["protection"])
 
     def _write_taken(self, listener: _Listener, message: Message) -> None:
-        listener.connection.write(encode({"do": "taken", "from": message.sender, "id": 2 * message.id[8:].hex()}))
+        listener.connection.write(encode({"do": "taken", "from": message.sender, "id": message.id.hex()}))
         self._handed_over_by = self._link.loop.time() + _HANDOVER
 
     def _stop(self, listener: _Listener) -> None:
@@ -239,4 +246,4 @@ class Inbox:
         for received in listener.unconfirmed:
             received.listener = None
             if received in self._in_use:
-                self._unbound[received.message().id] = received
+                self._unbound[_key(received.message())] = received

@@ -106,7 +106,7 @@ class RunningNode(Backend):
         return await reader.next_broadcast()
 
     async def mark_read(self, message: Message) -> None:
-        await self._requests.call({"do": "read", "from": message.sender, "id": message.id[8:].hex()})
+        await self._requests.call({"do": "read", "from": message.sender, "id": message.id.hex()})
 
     async def outbox(self) -> list[Unsettled]:
         entries = await self._requests.call({"do": "outbox"})
