@@ -1,4 +1,4 @@
-// The door C: `c member|classical FOLDER IPV4:PORT`. Its store is that of the library's examples.
+// The door C: `c FOLDER IPV4:PORT`. Its store is that of the library's examples.
 #include <arpa/inet.h>
 #include <poll.h>
 #include <stdio.h>
@@ -21,7 +21,7 @@ static struct message {
     char text[64];
 } inbox[MAX_MESSAGES];
 static size_t arrived, handled;
-static enum { NO_JOB, TAKE, FAIL, TAKE_AND_STOP } job;
+static enum { NO_JOB, TAKE, TAKE_ID, FAIL, TAKE_AND_STOP } job;
 
 static int64_t millis(clockid_t clock) {
     struct timespec time;
@@ -76,11 +76,19 @@ static void stop(void) {
     node = NULL;
 }
 
+static void print_id(const uint8_t *id) {
+    putchar('"');
+    for (int i = 0; i < TOM_ID_SIZE; i++) printf("%02x", id[i]);
+    putchar('"');
+}
+
 static void handle(const struct message *message) {
     if (job != FAIL) check(tom_done(node, now(), message->id));
     drain();
     if (job == TAKE_AND_STOP) stop();
-    printf("\"%s\"\n", message->text);
+    if (job == TAKE_ID) print_id(message->id);
+    else printf("\"%s\"", message->text);
+    putchar('\n');
     job = NO_JOB;
 }
 
@@ -88,9 +96,9 @@ static void send_text(const char *to, const char *text) {
     uint8_t id[TOM_ID_SIZE];
     check(tom_send(node, now(), to, text, strlen(text), 0, id));
     drain();
-    printf("{\"id\":\"");
-    for (int i = 0; i < 8; i++) printf("%02x", id[i]);
-    puts("\"}");
+    printf("{\"id\":");
+    print_id(id);
+    puts("}");
 }
 
 // An order comes only after the answer to the one before, so none waits unseen in the buffer of stdin.
@@ -102,6 +110,7 @@ static void obey(void) {
     require(fields > 0, "this is no order");
     if (!strcmp(name, "send") && fields == 3) send_text(to, text);
     else if (!strcmp(name, "take")) job = TAKE;
+    else if (!strcmp(name, "take_id")) job = TAKE_ID;
     else if (!strcmp(name, "fail")) job = FAIL;
     else if (!strcmp(name, "take_and_stop")) job = TAKE_AND_STOP;
     else if (!strcmp(name, "stop")) {
@@ -144,21 +153,20 @@ static void listen_at(const char *place) {
 }
 
 int main(int argc, char **argv) {
-    require(argc >= 4 && !chdir(argv[2]), "usage: c member|classical FOLDER IPV4:PORT");
+    require(argc >= 3 && !chdir(argv[1]), "usage: c FOLDER IPV4:PORT");
     setvbuf(stdout, NULL, _IOLBF, 0);
     uint8_t secret[TOM_SECRET_SIZE];
     if (!store_open(STORE, secret)) {
         puts("{\"code\":\"cannot_start\"}");
         return 1;
     }
-    listen_at(argv[3]);
+    listen_at(argv[2]);
     tom_options options = {.size = sizeof options, .secret = secret, .flags = TOM_DURABLE | TOM_FILES};
-    if (!strcmp(argv[1], "classical")) check(tom_new(&node, now(), TOM_DURABLE | TOM_OPEN, secret, NULL));
-    else check(tom_open(&node, now(), &options));
+    check(tom_open(&node, now(), &options));
     check(tom_clock(node, now(), millis(CLOCK_REALTIME)));
     require(store_restore(STORE, node, now(), drain), "the store is damaged");
     drain();
-    check(tom_advertise(node, now(), argv[3]));
+    check(tom_advertise(node, now(), argv[2]));
     puts("null");
     while (node) turn();
 }

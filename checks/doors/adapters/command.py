@@ -76,13 +76,20 @@ class Command(TomNode):
         answers = self._run(*words_for(do, fields), stdin=bytes.fromhex(fields.get("hex", "")))
         return answers if do in ("outbox", "groups", "invites") or not answers else answers[-1]
 
+    def _send(self, to: str, text: str) -> Json:
+        return self._run("send", to, f"--wait={self.proof_wait_ms // 1000}", "-", stdin=text.encode())[-1]
+
     def send(self, to: str, text: str) -> bool:
-        return bool(
-            self._run("send", to, f"--wait={self.proof_wait_ms // 1000}", "-", stdin=text.encode())[-1]["delivered"]
-        )
+        return bool(self._send(to, text)["delivered"])
+
+    def send_for_id(self, to: str, text: str) -> str:
+        return str(self._send(to, text)["id"])
 
     def take(self) -> str:
         return str(self._run("listen", "--count=1")[-1]["text"])
+
+    def take_id(self) -> str:
+        return str(self._run("listen", "--count=1")[-1]["id"])
 
     def fail(self) -> None:
         """The job of `tom listen` is to print. `tom bot` would answer with the failure, which settles the message."""

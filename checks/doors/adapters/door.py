@@ -86,6 +86,14 @@ class Door(ABC):
         """Handles the next message, and returns its text."""
 
     @abstractmethod
+    def send_for_id(self, to: str, text: str) -> str:
+        """Sends a message, and returns its id as the door's own call gives it, in hexadecimal."""
+
+    @abstractmethod
+    def take_id(self) -> str:
+        """Handles the next message, and returns its id in hexadecimal."""
+
+    @abstractmethod
     def fail(self) -> None:
         """Gives the next message to a handler that fails."""
 

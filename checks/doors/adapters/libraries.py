@@ -35,6 +35,12 @@ class Library(Door):
     def take(self) -> str:
         return str(self.ask("take"))
 
+    def send_for_id(self, to: str, text: str) -> str:
+        return str(self.ask("send", to=to, text=text, wait_ms=self.proof_wait_ms)["id"])
+
+    def take_id(self) -> str:
+        return str(self.ask("take_id"))
+
     def fail(self) -> None:
         self.ask("fail")
 
@@ -60,7 +66,7 @@ class NodeJs(Library):
 
 class C(Library):
     def _program(self) -> list[str]:
-        return [program("C"), "member"]
+        return [program("C")]
 
     def start(self) -> None:
         # The socket is the program's, so it is the program that keeps its port.
@@ -81,8 +87,12 @@ class C(Library):
         return True
 
 
-class Classical(C):
-    """A node without post-quantum encryption, which `tom node` cannot be."""
+class Classical(Library):
+    """A node without post-quantum encryption, which no door can make. It takes only the engine's requests."""
 
     def _program(self) -> list[str]:
-        return [program("C"), "classical"]
+        return [program("CLASSICAL")]
+
+    def start(self) -> None:
+        self.listen = f"{HOST}:0"
+        super().start()

@@ -22,9 +22,15 @@ class LocalApi(TomNode):
     def ask(self, do: str, **fields: Json) -> Json:
         return self._requests.ask(do, **fields)
 
-    def send(self, to: str, text: str) -> bool:
+    def _send(self, to: str, text: str) -> Json:
         self.ask("send", to=to, hex=text.encode().hex(), wait_ms=self.proof_wait_ms)
-        return bool(self._requests.read()["delivered"])
+        return self._requests.read()
+
+    def send(self, to: str, text: str) -> bool:
+        return bool(self._send(to, text)["delivered"])
+
+    def send_for_id(self, to: str, text: str) -> str:
+        return str(self._send(to, text)["id"])
 
     def receive(self) -> Json:
         with closing(self.connect()) as listener:
@@ -38,6 +44,9 @@ class LocalApi(TomNode):
 
     def take(self) -> str:
         return str(self.receive()["text"])
+
+    def take_id(self) -> str:
+        return str(self.receive()["id"])
 
     def fail(self) -> None:
         with closing(self.connect()) as listener:

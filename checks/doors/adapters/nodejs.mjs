@@ -17,6 +17,16 @@ function handleWith(next) {
   removeHandler ??= tom.onMessage((message) => job(message));
 }
 
+function take() {
+  return new Promise((answer) =>
+    handleWith((message) => {
+      removeHandler();
+      removeHandler = undefined;
+      answer(message);
+    }),
+  );
+}
+
 async function moveFiles({ source, into }) {
   const names = await readdir(source);
   const other = await connect(await tom.invite(), { listen: "127.0.0.1:0" });
@@ -37,15 +47,9 @@ async function moveFiles({ source, into }) {
 }
 
 const orders = {
-  send: ({ to, text, wait_ms }) => tom.send(to, text, { timeout_ms: wait_ms }),
-  take: () =>
-    new Promise((answer) =>
-      handleWith(({ text }) => {
-        removeHandler();
-        removeHandler = undefined;
-        answer(text);
-      }),
-    ),
+  send: async ({ to, text, wait_ms }) => ({ id: await tom.send(to, text, { timeout_ms: wait_ms }) }),
+  take: async () => (await take()).text,
+  take_id: async () => (await take()).id,
   fail: () =>
     new Promise((answer) =>
       handleWith(() => {

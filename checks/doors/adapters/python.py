@@ -44,9 +44,12 @@ async def move_files(node: Client, source: Path, into: Path) -> object:
 async def obey(node: Client, order: Any) -> object:
     match order["do"]:
         case "send":
-            await node.send(order["to"], order["text"].encode(), timeout=order["wait_ms"] / 1000)
+            sending = await node.send(order["to"], order["text"].encode(), timeout=order["wait_ms"] / 1000)
+            return {"id": sending.id.hex()}
         case "take":
             return (await node.receive()).text
+        case "take_id":
+            return (await node.receive()).id.hex()
         case "fail":
             with suppress(ZeroDivisionError):
                 async with node.hold():

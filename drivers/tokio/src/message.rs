@@ -28,7 +28,7 @@ use crate::pump::Durable;
 
 /// A decrypted and authenticated message.
 pub struct Message {
-    /// The message's stable id: the sender's handle, and the reference by which the sender knows the message.
+    /// The message's stable id. It displays as its sender's does, and both convert to an [`Id`](crate::api::Id).
     pub id: DeliveryId,
     /// The authenticated sender.
     pub from: PublicKey,

@@ -1,5 +1,7 @@
 //! Everything a driver must do. Spec: driver, "Outputs".
 
+use core::fmt;
+
 use super::{Check, Event, LinkId, Protection, Record, RecordKey, SocketId};
 use crate::error::{DropReason, Refusal};
 use crate::identity::PublicKey;
@@ -15,6 +17,8 @@ pub struct Ticket {
 }
 
 /// Identifies a delivered message by its sender and the reference of its first envelope.
+///
+/// It displays as the same 32 digits as the sender's [`MessageId`]. Those leave out the sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct DeliveryId {
     /// The sender's handle.
@@ -24,12 +28,18 @@ pub struct DeliveryId {
 }
 
 impl DeliveryId {
-    /// The id as bytes: unique among all messages of all senders.
+    /// The sender and the reference as bytes: unique among all messages of all senders.
     #[must_use]
     pub const fn to_bytes(&self) -> [u8; 16] {
         let [a, b, c, d, e, f, g, h] = self.sender.0;
         let [i, j, k, l, m, n, o, p] = self.reference.0;
         [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p]
+    }
+}
+
+impl fmt::Display for DeliveryId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{0}{0}", self.reference)
     }
 }
 

@@ -66,6 +66,9 @@ name! {
 }
 name! {
     /// The 16-byte identity of an envelope, computed from its bytes and never transmitted with it.
+    ///
+    /// It displays as the message's id that every interface shows at both ends: the [reference](Self::reference), twice.
+    /// The recipient does not always learn the second half.
     MessageId, 16
 }
 name! {
@@ -73,7 +76,19 @@ name! {
     Stamp, 8
 }
 
-shown_in_hex!(Handle, Reference, Sid, Commit, MessageId, Stamp);
+shown_in_hex!(Handle, Reference, Sid, Commit, Stamp);
+
+impl fmt::Display for MessageId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{0}{0}", self.reference())
+    }
+}
+
+impl fmt::Debug for MessageId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "MessageId({self})")
+    }
+}
 
 impl Handle {
     /// The value that stands for "no destination" in a header.

@@ -42,7 +42,7 @@ pub use request::Request;
 pub use schema::schema;
 pub use services::{Outcome, TransferState};
 pub use typed::TypedRequest;
-pub use values::{Address, Hex, Id, Protection, ReceivedId, Role, State};
+pub use values::{Address, Hex, Id, Protection, Role, State};
 #[doc(hidden)]
 pub use wrong_name::wrong_name;
 

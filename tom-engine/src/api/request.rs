@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use super::declare::requests;
-use super::{Address, Hex, Id, ReceivedId};
+use super::{Address, Hex, Id};
 
 requests! {
     /// Puts a message into the outbox, or fails if the outbox is still full after `wait_ms`. Events report its progress.
@@ -29,7 +29,7 @@ requests! {
         /// The sender of the message.
         from: Address,
         /// The id of the message that was read.
-        id: ReceivedId,
+        id: Id,
     }
     /// Lists the outgoing messages that are still under way, oldest first.
     "outbox" Outbox -> Vec<reply::Unsettled> {}

@@ -68,12 +68,6 @@ text_value! {
 }
 
 text_value! {
-    /// A received message's id: an [`Id`], or the sender's handle and the reference, as the bindings give it.
-    #[derive(Copy)]
-    ReceivedId([[u8; 8]; 2]) { "pattern": "^([0-9a-fA-F]{16}){1,2}$" }
-}
-
-text_value! {
     /// The state of an outgoing message. Only `delivered` and `read` are proven.
     #[derive(Copy)]
     State(MessageState) { "examples": MessageState::ALL.iter().map(|state| state.name()).collect::<Vec<_>>() }
@@ -101,7 +95,7 @@ macro_rules! deserialize_from_text {
     )*};
 }
 
-deserialize_from_text!(Address, Hex, Id, ReceivedId);
+deserialize_from_text!(Address, Hex, Id);
 
 impl fmt::Display for Address {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -186,6 +180,12 @@ impl From<MessageId> for Id {
     }
 }
 
+impl From<DeliveryId> for Id {
+    fn from(id: DeliveryId) -> Self {
+        Self(id.reference)
+    }
+}
+
 impl fmt::Display for Id {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write_hex([self.0.0; 2].as_flattened(), f)
@@ -196,39 +196,9 @@ impl FromStr for Id {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        text.parse()
-            .map(|ReceivedId([half, _])| Self(Reference(half)))
-    }
-}
-
-impl ReceivedId {
-    pub(crate) fn sent_by(self, sender: Handle) -> DeliveryId {
-        let [first, second] = self.0;
-        let reference = Reference(if first == sender.0 { second } else { first });
-        DeliveryId { sender, reference }
-    }
-}
-
-impl From<Reference> for ReceivedId {
-    fn from(reference: Reference) -> Self {
-        Self([reference.0; 2])
-    }
-}
-
-impl fmt::Display for ReceivedId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write_hex(self.0.as_flattened(), f)
-    }
-}
-
-impl FromStr for ReceivedId {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
         let bytes = text.parse().map_or(Vec::new(), |Hex(bytes)| bytes);
         match bytes.as_chunks() {
-            ([half], []) => Ok(Self([*half; 2])),
-            ([first, second], []) => Ok(Self([*first, *second])),
+            ([reference] | [reference, _], []) => Ok(Self(Reference(*reference))),
             _ => Err(format!(
                 "`{text}` is no id of a message: those have 32 digits"
             )),

@@ -5,7 +5,7 @@
 
 use alloc::boxed::Box;
 
-use tom_core::api::Command;
+use tom_core::api::{Command, DeliveryId};
 use tom_core::error::Refusal;
 use tom_core::identity::Keys;
 use tom_core::time::Instant;
@@ -129,7 +129,8 @@ impl<K: Keys> Engine<K> {
             }
             Request::Read(request) => {
                 let from = request.from.0;
-                let id = request.id.sent_by(from.handle());
+                let (sender, reference) = (from.handle(), request.id.0);
+                let id = DeliveryId { sender, reference };
                 messenger.command(Command::Read { from, id })?;
                 Handled::OK
             }

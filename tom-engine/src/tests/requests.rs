@@ -57,11 +57,11 @@ fn a_message_is_submitted_traced_and_read_under_one_id() {
 }
 
 #[test]
-fn a_receipt_takes_the_id_that_the_bindings_give() {
+fn a_receipt_takes_the_id_that_the_sender_displays() {
     let net = &mut network();
     let id = net.send(2, 3, b"hi");
     net.run(2);
-    let received = format!("{}{}", key(2).handle(), id.reference());
+    let received = id.to_string();
     let from = key(2).to_string();
     ask(
         net,

@@ -760,12 +760,10 @@ class Subscription(_Subscription, TypedDict, total=False):
 
 PublishAnswer: TypeAlias = Subscription
 
-ReceivedId: TypeAlias = str
-
 _ReadRequest = TypedDict("_ReadRequest", {
     "do": Literal["read"],
     "from": Address,  # The sender of the message.
-    "id": ReceivedId,  # The id of the message that was read.
+    "id": Id,  # The id of the message that was read.
 })
 
 class ReadRequest(_ReadRequest):

@@ -48,8 +48,12 @@ impl Door {
     async fn obey(&mut self, order: Value) -> Fallible<Value> {
         let field = |name: &str| order[name].as_str().unwrap_or_default();
         match field("do") {
-            "send" => _ = self.node.deliver(field("to"), field("text")).await?,
+            "send" => {
+                let delivery = self.node.deliver(field("to"), field("text")).await?;
+                return Ok(json!({ "id": delivery.id.to_string() }));
+            }
             "take" => return Ok(json!(self.hold().await?.take().text())),
+            "take_id" => return Ok(json!(self.hold().await?.take().id.to_string())),
             "fail" => drop(self.hold().await?),
             "take_and_stop" => {
                 let text = json!(self.hold().await?.take().text());

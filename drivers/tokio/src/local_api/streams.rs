@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use serde_json::json;
 use tokio::sync::watch;
-use tom_engine::api::{Address, Hex, ReceivedId};
+use tom_engine::api::{Address, Hex, Id};
 
 use super::connection::Connection;
 use super::json::{MessageAnswers, delivery};
@@ -145,8 +145,8 @@ fn taken_places(
         return Err(WrongInput(what.into()));
     };
     let from = address(&from)?;
-    let id: ReceivedId = id.parse().map_err(WrongInput)?;
-    let is_meant = |held: &Held| held.from == from && ReceivedId::from(held.id.reference) == id;
+    let id: Id = id.parse().map_err(WrongInput)?;
+    let is_meant = |held: &Held| held.from == from && Id::from(held.id) == id;
     match unconfirmed.iter().position(is_meant) {
         Some(place) => Ok(place..place + 1),
         None => Err(WrongInput(

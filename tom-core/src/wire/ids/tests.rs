@@ -28,6 +28,17 @@ fn a_reference_is_the_first_half_of_a_message_id() {
 }
 
 #[test]
+fn both_ends_display_the_same_id() {
+    let sent = MessageId([1, 2, 3, 4, 5, 6, 7, 8, 9, 9, 9, 9, 9, 9, 9, 9]);
+    let received = crate::api::DeliveryId {
+        sender: Handle([0xAA; 8]),
+        reference: sent.reference(),
+    };
+    assert_eq!(format!("{sent}"), "01020304050607080102030405060708");
+    assert_eq!(format!("{received}"), format!("{sent}"));
+}
+
+#[test]
 fn a_secret_is_wiped() {
     let mut secret = Secret([0x77; 16]);
     secret.zeroize();
