@@ -4,6 +4,7 @@
 * every rule id is unique, its chapter's numbers have no gap but those in its line "Retired numbers"; every MUST has an id
 * every rule has a class; one of the class tuning stands in the part "Tuning" and says SHOULD, and any other says MUST
 * every rule cited, here or in the code, exists; every page and heading the code names; every link and anchor
+* every rule has a test that cites it, or a reason in conformance/LIMITS.md; tested.py prints that table
 * drops.md lists exactly the reasons of tom-core/src/error.rs, names and numbers
 * tom-core/README.md lists exactly the calls of Node, and driver.md the inputs, commands, outputs, events, wake reasons and record kinds with their numbers
 * security.md: each line of "What holds" names a model or a test that exists
@@ -11,8 +12,11 @@
 Exit status 1 when anything is wrong. With --uncited it also lists the rules that neither code nor
 tests cite. `example.py --check` checks the worked example.
 """
+# Covers: CON-1, DRP-2
 import re, sys
 from pathlib import Path
+
+import tested
 
 SPEC = Path(__file__).resolve().parent
 ROOT = SPEC.parent
@@ -229,6 +233,7 @@ drops()
 driver()
 traceability(found)
 what_holds()
+wrong.extend(tested.faults())
 uncited = [name for name in found if name not in cited]
 if "--uncited" in sys.argv[1:]:
     print("\n".join(uncited))

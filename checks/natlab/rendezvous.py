@@ -1,4 +1,5 @@
 """What is done in the rows without a seed: b joins by a's invite, and they meet through the DHT."""
+# Covers: RDV-8, RDV-10, RDV-11, RDV-15
 
 import sys
 import time

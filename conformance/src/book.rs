@@ -28,10 +28,6 @@ pub(crate) struct Clause {
     pub(crate) id: String,
     /// The name of its page's file.
     pub(crate) page: String,
-    /// The anchor of the heading above it.
-    pub(crate) section: String,
-    /// `wire`, `safety`, `duty` or `tuning`. The books of releases up to 0.5 have no classes.
-    pub(crate) class: Option<String>,
     /// All its lines, from its id on.
     pub(crate) text: String,
 }
@@ -43,32 +39,24 @@ pub(crate) fn clauses(book: &Path) -> Result<Vec<Clause>> {
     let mut clauses = Vec::new();
     for page in links.filter_map(|link| link.split(')').next()) {
         let text = files::read(&book.join(page))?;
-        let mut section = String::new();
         let mut lines = text.lines();
         while let Some(line) = lines.next() {
-            if line.starts_with('#') {
-                section = anchor(line);
-            }
-            clauses.extend(clause(page, &section, line, lines.clone()));
+            clauses.extend(clause(page, line, lines.clone()));
         }
     }
     Ok(clauses)
 }
 
 /// Reads a list item that begins with an id, as in `- **DLV-1** *(safety)* A message`.
-fn clause(page: &str, section: &str, line: &str, following: Lines<'_>) -> Option<Clause> {
+fn clause(page: &str, line: &str, following: Lines<'_>) -> Option<Clause> {
     let item = line.strip_prefix("- **")?;
-    let (id, rest) = item.split_once("**").filter(|(id, _)| is_rule_id(id))?;
-    let label = rest.strip_prefix(" *(");
-    let class = label.and_then(|label| label.split([';', ')']).next());
+    let (id, _) = item.split_once("**").filter(|(id, _)| is_rule_id(id))?;
     let first = item.replacen("*(", "(", 1).replacen(")*", ")", 1);
     let further = following.take_while(|line| line.is_empty() || line.starts_with(' '));
     let text = further.fold(first, |text, line| text + "\n" + line);
     Some(Clause {
         id: id.to_owned(),
         page: page.to_owned(),
-        section: section.to_owned(),
-        class: class.map(str::to_owned),
         text: text.trim_end().replace("**", ""),
     })
 }
@@ -79,15 +67,6 @@ fn is_rule_id(text: &str) -> bool {
         return false;
     };
     prefix.bytes().all(|byte| byte.is_ascii_uppercase()) && number.parse::<u32>().is_ok()
-}
-
-/// A heading as its anchor.
-fn anchor(heading: &str) -> String {
-    let plain = heading.trim_start_matches('#').trim().to_lowercase();
-    let kept = plain
-        .chars()
-        .filter(|c| c.is_alphanumeric() || " -_".contains(*c));
-    kept.map(|c| if c == ' ' { '-' } else { c }).collect()
 }
 
 pub(crate) fn is_tuning(rule: &str) -> bool {
@@ -122,8 +101,12 @@ mod tests {
     fn the_built_in_classes_are_those_of_the_book() {
         let clauses = clauses(&files::home("../spec/src")).unwrap();
         assert!(is_tuning("FLW-11") && !is_tuning("DLV-1"));
-        for Clause { id, class, .. } in clauses {
-            assert_eq!(is_tuning(&id), class.unwrap() == "tuning", "{id}");
+        for Clause { id, text, .. } in clauses {
+            assert_eq!(
+                is_tuning(&id),
+                text.starts_with(&format!("{id} (tuning")),
+                "{id}"
+            );
         }
     }
 }

@@ -14,12 +14,11 @@
 //! | `behaviour` | judges what a node does among scripted peers, and among real nodes |
 //! | `device` | tests a running node over its Noise link |
 //! | `mutants` | broken variants of the reference, and what noticed each |
-//! | `musts` | how each rule of the book is tested |
-//! | `book` | the book's rules with their classes, and its terms |
+//! | `book` | the book's rules, which of them are tuning, and its terms |
 //! | `output` | all that the program prints |
 //! | `profile` | what a port can claim |
 //!
-//! `generate`, `mutants`, `musts`, `record::all` and `record::record` need the default feature `generators`.
+//! `generate`, `mutants`, `record::all` and `record::record` need the default feature `generators`.
 #![warn(
     clippy::print_stdout,
     clippy::print_stderr,
@@ -44,8 +43,6 @@ mod files;
 #[cfg(feature = "generators")]
 pub mod generate;
 pub mod judge;
-#[cfg(feature = "generators")]
-pub mod musts;
 #[cfg(feature = "generators")]
 pub mod mutants;
 mod output;

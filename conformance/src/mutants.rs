@@ -8,8 +8,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::files;
 
-/// The one TOML file in the folder that is not a list of mutants.
-pub const OUTSIDE: &str = "outside.toml";
 const RESULTS: &str = "RESULTS.json";
 
 /// One broken variant.
@@ -77,7 +75,7 @@ pub fn home() -> PathBuf {
 pub fn read(directory: &Path) -> Result<Vec<Mutant>> {
     let paths = files::list(directory, "toml").with_context(|| directory.display().to_string())?;
     let mut all: Vec<Mutant> = Vec::new();
-    for path in paths.into_iter().filter(|it| !it.ends_with(OUTSIDE)) {
+    for path in paths {
         let text = std::fs::read_to_string(&path)?;
         let list: List = toml::from_str(&text).with_context(|| path.display().to_string())?;
         for mutant in list.mutant {

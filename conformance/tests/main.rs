@@ -6,7 +6,7 @@ mod claims;
 mod closed_output;
 mod common;
 mod lying_ports;
-mod musts;
+mod mutants;
 mod other_ports;
 mod process_groups;
 mod reference;

@@ -35,6 +35,8 @@ fn a_changed_or_missing_copy_is_counted_and_restored() {
     assert_eq!(record(copy, false).unwrap(), 0);
 }
 
+/// In `clock-is-outvoted.sender` it greets both links when its time steps, and in `clock-goes-back.sender` it keeps each lifetime.
+// Covers: CON-20, CON-24
 #[test]
 fn the_reference_passes_each_without_taking_another_option() {
     for (name, transcript) in all().unwrap() {

@@ -42,6 +42,7 @@ proptest! {
     #![proptest_config(cases(256))]
 
     /// CON-7, DRV-8: any bytes at all, on a link and on none.
+    // Covers: DRV-8
     #[test]
     fn any_bytes_are_dropped_by_number_or_used(
         datagrams in proptest::collection::vec(
@@ -289,6 +290,7 @@ fn stalled_links_starve_nobody() {
 
 /// SES-9: one-shots cost public-key work: a flood of them takes its share and no more, and who
 /// talks in a session does not notice.
+// Covers: SES-9
 #[test]
 fn a_flood_of_one_shots_leaves_sessions_alone() {
     let quiet = in_session_latencies(0);

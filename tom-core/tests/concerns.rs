@@ -142,6 +142,7 @@ fn lines_with(path: &str, text: &str) -> Vec<String> {
 }
 
 /// PRS-1.
+// Covers: PRS-1
 #[test]
 fn no_other_concern_names_presence() {
     let folders = [
@@ -164,6 +165,7 @@ fn no_other_concern_names_presence() {
 }
 
 /// ACC-16.
+// Covers: ACC-16
 #[test]
 fn nothing_sets_a_role_and_only_the_application_reads_it() {
     for file in ["config.rs", "api/input.rs"] {

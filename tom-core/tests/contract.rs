@@ -98,6 +98,7 @@ proptest! {
     #![proptest_config(cases(96))]
 
     /// DRV-1: inputs before draining are used, or refused whole.
+    // Covers: DRV-1
     #[test]
     fn any_order_is_safe(
         options in options(),
@@ -112,6 +113,7 @@ proptest! {
     }
 
     /// DRV-1, MEM-6: what is turned away for lack of room changes nothing.
+    // Covers: DRV-1, MEM-6
     #[test]
     fn any_order_is_safe_and_backpressure_changes_nothing(
         options in options(),
@@ -143,6 +145,7 @@ proptest! {
     }
 
     /// DRV-2: whatever waits for links that take nothing, a drained node has room for one input.
+    // Covers: DRV-2
     #[test]
     fn an_empty_outbox_has_room_for_one_input(options in options(), script in ops(60)) {
         let world = World::run(options, &script);
@@ -150,6 +153,7 @@ proptest! {
     }
 
     /// DRV-3: ticks and drains at one moment come to an end with the deadline later.
+    // Covers: DRV-3
     #[test]
     fn progress(options in options(), script in ops(40), late in 0..100_000u64) {
         let world = World::run(options, &script);
@@ -168,6 +172,7 @@ proptest! {
     }
 
     /// DRV-5: an earlier `now` counts as the last one, and is counted.
+    // Covers: DRV-5
     #[test]
     fn monotone(options in options(), script in ops(40), back in 1..10_000u64) {
         let world = World::run(options, &script);
@@ -196,6 +201,7 @@ proptest! {
     }
 
     /// DRV-6: one input makes a bounded number of outputs, one poll one datagram.
+    // Covers: DRV-6
     #[test]
     fn bounded_work(options in options(), script in ops(60)) {
         let world = World::run(options, &script);
@@ -223,6 +229,7 @@ proptest! {
     }
 
     /// DRV-7: storage, seed and tape decide every byte.
+    // Covers: DRV-7
     #[test]
     fn purity(seed in any::<u8>(), durable in any::<bool>(), script in ops(40)) {
         let limits = RelayMcu::new().capacities();
@@ -245,6 +252,7 @@ proptest! {
     }
 
     /// DRV-7: memory taken when entries are first used, and given back, changes no byte.
+    // Covers: MEM-4
     #[test]
     fn when_memory_is_taken_shows_nowhere(
         options in options(),
@@ -313,6 +321,7 @@ proptest! {
     #![proptest_config(cases(32))]
 
     /// DRV-4: waking at deadlines is as good as waking every millisecond.
+    // Covers: DRV-4
     #[test]
     fn completeness(
         options in options(),

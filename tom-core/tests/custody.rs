@@ -66,6 +66,7 @@ fn holders_get_neither_the_text_nor_its_sender() {
 }
 
 /// Longer than what relays promise to carry, to a stranger and to somebody with whom there was a session.
+// Covers: CUS-14
 #[test]
 fn a_long_message_outlives_its_sender_too() {
     for friends in [false, true] {
@@ -114,6 +115,7 @@ fn the_proof_waits_for_a_sender_that_was_away() {
     village.assert_sound();
 }
 
+// Covers: CUS-9
 #[test]
 fn a_proof_ends_every_copy_and_none_comes_back() {
     let mut village = without_one(3);
@@ -130,6 +132,7 @@ fn a_proof_ends_every_copy_and_none_comes_back() {
     village.assert_sound();
 }
 
+// Covers: CUS-9
 #[test]
 fn a_holder_that_slept_through_the_proof_does_not_bring_the_message_back() {
     let mut village = without_one(4);
@@ -151,6 +154,7 @@ fn a_holder_that_slept_through_the_proof_does_not_bring_the_message_back() {
     village.assert_sound();
 }
 
+// Covers: CUS-13
 #[test]
 fn a_message_that_was_taken_back_is_nowhere() {
     let mut village = without_one(8);
@@ -263,6 +267,7 @@ fn who_owns_the_place_of_a_recipient_does_not_own_its_mail() {
 
 /// A holder that nobody tells the time: it cannot know when an envelope ends, so it keeps it for a day at
 /// most, asks nobody else to keep it, and has it for its recipient alone. Spec CUS-11.
+// Covers: CON-13
 #[test]
 fn a_holder_without_a_clock_keeps_a_day_and_hands_on_to_the_recipient_alone() {
     let start = Instant::from_millis(1_000);
@@ -377,6 +382,7 @@ fn one_tick_seals_a_few_messages_for_others_and_the_next_ones_the_rest() {
 }
 
 /// DRV-43.
+// Covers: DRV-43
 #[test]
 fn a_run_outside_the_open_network_erases_neither_held_mail_nor_prekeys() {
     let mut village = without_one(11);

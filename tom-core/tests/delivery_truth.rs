@@ -263,6 +263,7 @@ fn proof_a_day_after_the_end_still_counts_and_is_counted_once() {
 
 /// DLV-2, DRV-10: lost links, refused transmissions, attempts without answer: nothing ever says
 /// "failed", and the message is delivered once there is a way.
+// Covers: DRV-10
 #[test]
 fn nothing_fails_and_the_message_goes_once_there_is_a_way() {
     let mut village = Village::of(2, 9);

@@ -19,6 +19,7 @@ fn hard(seed: u64) -> Plan {
 }
 
 /// A driver that keeps the rules passes, volatile or durable, and everything was tried on it.
+// Covers: DRV-9, DRV-10
 #[test]
 fn a_good_driver_passes() {
     for (seed, durable) in [(1, false), (2, true), (3, false)] {
@@ -78,6 +79,8 @@ fn told(found: &[Breach]) -> String {
 }
 
 /// The first thing found is the thing that is wrong.
+// Covers: DRV-9, DRV-11, DRV-12, DRV-13, DRV-14, DRV-16, DRV-18, DRV-20, DRV-21, DRV-22
+// Covers: DRV-23, DRV-24, DRV-25, DRV-26, DRV-27, DRV-28, ENT-1
 #[test]
 fn every_broken_driver_is_found_and_its_rule_named() {
     let mut covered = BTreeSet::new();

@@ -99,6 +99,7 @@ fn nothing_is_acknowledged_before_its_record_is_durable() {
 }
 
 /// DLV-16, DRV-15: a disk that fails means no ACK, and the sender goes on trying.
+// Covers: DLV-16, DRV-15
 #[test]
 fn failing_disk_means_no_ack() {
     let mut village = with_session(3);
@@ -198,6 +199,7 @@ fn counters_are_never_used_twice() {
 }
 
 /// No counter leaves before the block that holds it is durable.
+// Covers: SES-20
 #[test]
 fn no_counter_leaves_before_its_block_is_durable() {
     let mut village = with_session(7);

@@ -20,6 +20,7 @@ const WANT: u8 = 35;
 const CARRY: u8 = 36;
 
 /// Spec ENC-2.
+// Covers: ENC-2
 #[test]
 fn two_with_nothing_to_carry_only_say_hello() {
     let mut village = people(2);
@@ -29,6 +30,7 @@ fn two_with_nothing_to_carry_only_say_hello() {
     assert_eq!(said(&village, 1).len(), 1);
 }
 
+// Covers: ENC-6
 #[test]
 fn a_message_crosses_people_who_never_meet_at_once_and_its_proof_clears_them() {
     let mut village = people(4);
@@ -47,6 +49,7 @@ fn a_message_crosses_people_who_never_meet_at_once_and_its_proof_clears_them() {
     village.assert_sound();
 }
 
+// Covers: ENC-5
 #[test]
 fn a_new_message_runs_along_encounters_that_are_under_way() {
     let mut village = people(4);
@@ -59,6 +62,7 @@ fn a_new_message_runs_along_encounters_that_are_under_way() {
 }
 
 /// Spec ENC-6, ENC-7.
+// Covers: ENC-6
 #[test]
 fn without_a_budget_a_copy_goes_only_to_those_who_meet_the_recipient_more_often() {
     let (mut village, _) = spent(10);
@@ -77,6 +81,7 @@ fn without_a_budget_a_copy_goes_only_to_those_who_meet_the_recipient_more_often(
 }
 
 /// Spec ENC-11.
+// Covers: ENC-11
 #[test]
 fn who_seldom_meets_anybody_gives_to_all_until_somebody_knows_the_recipient() {
     let (mut village, _) = spent(10);
@@ -92,6 +97,7 @@ fn who_seldom_meets_anybody_gives_to_all_until_somebody_knows_the_recipient() {
 }
 
 /// Spec ENC-5.
+// Covers: ENC-5
 #[test]
 fn what_was_offered_is_not_offered_again_within_the_hour() {
     let (mut village, _) = spent(7);
@@ -103,6 +109,7 @@ fn what_was_offered_is_not_offered_again_within_the_hour() {
     assert_eq!(village.houses[0].sent.len(), 1, "in one datagram");
 }
 
+// Covers: ENC-5
 #[test]
 fn more_envelopes_than_one_offer_names_all_change_hands() {
     let mut village = people(3);
@@ -131,6 +138,7 @@ fn who_joins_a_group_gets_each_envelope_once() {
 }
 
 /// Spec ENC-7, ENC-9.
+// Covers: ENC-7, ENC-9
 #[test]
 fn asking_again_gets_no_more_budget_and_is_limited() {
     let mut village = people(2);
@@ -147,6 +155,7 @@ fn asking_again_gets_no_more_budget_and_is_limited() {
 }
 
 /// Spec ENC-8.
+// Covers: ENC-8
 #[test]
 fn the_budgets_of_two_copies_add_up_to_no_more_than_a_senders() {
     let (mut carry, _) = a_carry();
@@ -161,6 +170,7 @@ fn the_budgets_of_two_copies_add_up_to_no_more_than_a_senders() {
 }
 
 /// Spec ENC-2.
+// Covers: ENC-2
 #[test]
 fn a_lost_hello_is_repeated_and_so_is_the_offer() {
     let (mut village, _) = spent(7);
@@ -178,6 +188,7 @@ fn a_lost_hello_is_repeated_and_so_is_the_offer() {
 }
 
 /// Spec ENC-1, ENC-3.
+// Covers: ENC-1
 #[test]
 fn with_a_node_that_does_not_roam_the_link_is_an_ordinary_one() {
     let mut village = people(1);
@@ -192,6 +203,7 @@ fn with_a_node_that_does_not_roam_the_link_is_an_ordinary_one() {
     assert_eq!(village.drops(1, DropReason::UnknownFrame), 1);
 }
 
+// Covers: ENC-6
 #[test]
 fn a_node_on_the_open_network_takes_every_copy_there() {
     let (mut village, _) = spent(7);
@@ -216,6 +228,7 @@ fn a_carrier_goes_on_after_a_restart() {
 }
 
 /// Spec ENC-4.
+// Covers: ENC-4
 #[test]
 fn copies_expire_and_acquaintances_fade() {
     let (mut village, _) = spent(6);
@@ -228,6 +241,7 @@ fn copies_expire_and_acquaintances_fade() {
 }
 
 /// Spec ENC-4.
+// Covers: ENC-4
 #[test]
 fn a_full_table_forgets_who_was_met_longest_ago() {
     let mut village = people(0);
@@ -248,6 +262,7 @@ fn a_full_table_forgets_who_was_met_longest_ago() {
 }
 
 /// Spec ENC-10, CON-13.
+// Covers: ENC-10
 #[test]
 fn a_node_without_a_clock_spreads_nothing_and_keeps_a_day_at_most() {
     let (carry, reference) = a_carry();

@@ -207,6 +207,7 @@ fn full_link_table_refuses_and_the_others_go_on() {
 
 /// MEM-7, SES-8: one-shots opened are never forgotten early; when their table is full they are
 /// refused, and sessions go on.
+// Covers: MEM-7, SES-8
 #[test]
 fn full_table_of_opened_one_shots_refuses_them_and_sessions_go_on() {
     let mut village = Village::new(7);
@@ -248,6 +249,7 @@ fn full_table_of_opened_one_shots_refuses_them_and_sessions_go_on() {
 }
 
 /// SES-7: a sender's share is a quarter: one that sends one-shots only leaves room for the others.
+// Covers: SES-8, SES-37
 #[test]
 fn one_sender_fills_its_share_only() {
     let mut village = Village::new(8);
@@ -276,6 +278,7 @@ fn one_sender_fills_its_share_only() {
 }
 
 /// Forwards held for a blocked link: the table fills, FULL goes back, other links are not affected.
+// Covers: MEM-10
 #[test]
 fn full_forward_table_hurts_nobody_else() {
     let mut village = Village::new(9);
@@ -314,6 +317,7 @@ fn full_forward_table_hurts_nobody_else() {
 
 /// MEM-6: outputs that nobody drains: commands are refused, the network's bytes dropped, nothing is
 /// lost.
+// Covers: MEM-6
 #[test]
 fn outputs_not_drained_push_back() {
     let mut village = Village::row(2, 10);
@@ -340,6 +344,7 @@ fn outputs_not_drained_push_back() {
 }
 
 /// MEM-2: the smallest nodes there are, all tables tiny, among full ones.
+// Covers: MEM-2
 #[test]
 fn smallest_tables_deliver_in_the_end() {
     let mut village = Village::new(11);

@@ -18,6 +18,7 @@ const HAVE: u8 = 18;
 const GRAFT: u8 = 19;
 const PRUNE: u8 = 20;
 
+// Covers: GSP-3
 #[test]
 fn everybody_hears_it_once_and_soon() {
     let mut village = crowd(40, 1);
@@ -35,6 +36,7 @@ fn everybody_hears_it_once_and_soon() {
     village.assert_sound();
 }
 
+// Covers: GSP-5
 #[test]
 fn after_some_broadcasts_a_node_gets_one_copy() {
     let mut village = crowd(60, 2);
@@ -118,6 +120,7 @@ fn a_tenth_of_all_datagrams_is_lost_and_nobody_misses_a_word() {
     village.assert_sound();
 }
 
+// Covers: GSP-6
 #[test]
 fn what_does_not_come_is_fetched_from_who_names_it() {
     let mut village = crowd(12, 5);
@@ -151,6 +154,7 @@ fn what_does_not_come_is_fetched_from_who_names_it() {
     );
 }
 
+// Covers: GSP-5
 #[test]
 fn who_comes_late_hears_what_was_said_just_before() {
     let mut village = crowd(6, 6);
@@ -167,6 +171,7 @@ fn who_comes_late_hears_what_was_said_just_before() {
     assert_eq!(times(&village, later, b"before"), 0, "it is over");
 }
 
+// Covers: GSP-3
 #[test]
 fn nothing_is_heard_again_after_its_id_is_forgotten() {
     let mut village = crowd(3, 7);
@@ -191,6 +196,7 @@ fn nothing_is_heard_again_after_its_id_is_forgotten() {
     assert_eq!(times(&village, 0, b"ahead"), 1);
 }
 
+// Covers: GSP-4
 #[test]
 fn a_node_with_all_ids_taken_hears_nothing_more_until_some_are_over() {
     let mut village = crowd(4, 8);
@@ -218,6 +224,7 @@ fn a_node_with_all_ids_taken_hears_nothing_more_until_some_are_over() {
     village.assert_sound();
 }
 
+// Covers: GSP-9
 #[test]
 fn more_than_is_kept_in_one_datagram_comes_again_later() {
     let mut village = crowd(3, 9);
@@ -235,6 +242,7 @@ fn more_than_is_kept_in_one_datagram_comes_again_later() {
     assert_eq!(village.houses[little].heard.len(), 20);
 }
 
+// Covers: GSP-10
 #[test]
 fn a_flood_ends_at_the_neighbour() {
     let mut village = crowd(4, 10);
@@ -276,6 +284,7 @@ fn a_flood_ends_at_the_neighbour() {
     village.assert_sound();
 }
 
+// Covers: GSP-8
 #[test]
 fn a_much_shorter_way_changes_the_tree() {
     let mut village = crowd(3, 11);
@@ -301,6 +310,7 @@ fn a_much_shorter_way_changes_the_tree() {
     }
 }
 
+// Covers: GSP-1
 #[test]
 fn only_neighbours_take_part() {
     let mut village = crowd(3, 12);

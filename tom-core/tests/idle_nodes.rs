@@ -164,6 +164,7 @@ fn an_idle_full_node_takes_at_most_16_kb() {
 }
 
 /// MEM-1: sized once, a node never asks for memory again.
+// Covers: MEM-1
 #[test]
 fn sized_once_takes_nothing_afterwards() {
     for limits in [

@@ -18,6 +18,7 @@ fn forwarded(village: &Village) -> u64 {
 }
 
 /// RTE-27: whoever hears addresses dials them.
+// Covers: RTE-26
 #[test]
 fn both_ends_dial_after_the_first_round_trip_and_one_link_stays() {
     for seed in 0..8 {
@@ -260,6 +261,7 @@ fn crossed_handshakes_over_a_relay() {
 }
 
 /// RTE-26: addresses travel inside the session only; a relay never sees them.
+// Covers: RTE-30
 #[test]
 fn addresses_are_told_inside_the_session_only() {
     let mut village = dialling(15);

@@ -1,4 +1,5 @@
 //! Runs `vectors/link_noise.json`: every packet of the Noise link, byte for byte.
+// Covers: NLK-13
 
 #![expect(
     clippy::unwrap_used,

@@ -23,6 +23,7 @@ fn crowd(n: usize, hidden: usize, seed: u64) -> Village {
     village
 }
 
+// Covers: OVL-12
 #[test]
 fn nodes_that_know_one_seed_find_neighbours_within_seconds() {
     let mut village = crowd(20, 0, 1);
@@ -64,6 +65,7 @@ fn the_seed_goes_and_nothing_changes() {
     village.assert_sound();
 }
 
+// Covers: OVL-23
 #[test]
 fn who_cannot_be_dialled_is_reached_over_a_neighbour_that_can() {
     let mut village = crowd(40, 2, 3);

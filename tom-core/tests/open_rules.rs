@@ -20,6 +20,7 @@ use tom_core::wire::port::{Port, PortHeader};
 use tom_core::wire::{Candidate, CandidateList, Candidates, Frame, Handle, Hello, Profile};
 
 /// OVL-1.
+// Covers: OVL-1, OVL-40
 #[test]
 fn who_takes_no_part_is_told_nothing_of_it() {
     let mut village = host(few());
@@ -30,6 +31,7 @@ fn who_takes_no_part_is_told_nothing_of_it() {
 }
 
 /// OVL-1.
+// Covers: OVL-1
 #[test]
 fn a_greeting_is_repeated_until_one_comes_and_whenever_one_comes_again() {
     let mut village = host(few());
@@ -47,6 +49,7 @@ fn a_greeting_is_repeated_until_one_comes_and_whenever_one_comes_again() {
 }
 
 /// OVL-26.
+// Covers: OVL-26
 #[test]
 fn two_nodes_with_a_long_round_trip_stop_greeting_each_other() {
     for delay_ms in [1_300, 3_000] {
@@ -70,6 +73,7 @@ fn two_nodes_with_a_long_round_trip_stop_greeting_each_other() {
 }
 
 /// It may lack this node's HELLO, or answer each one. OVL-26.
+// Covers: OVL-26
 #[test]
 fn a_neighbour_that_goes_on_greeting_is_answered_ever_more_rarely() {
     let mut village = host(few());
@@ -90,6 +94,7 @@ fn a_neighbour_that_goes_on_greeting_is_answered_ever_more_rarely() {
 }
 
 /// OVL-4.
+// Covers: OVL-4
 #[test]
 fn a_beat_is_never_much_older_than_half_an_epoch() {
     let mut village = host(few());
@@ -138,6 +143,7 @@ fn tells(village: &Village, link: LinkId) -> Vec<Candidate> {
 }
 
 /// OVL-4.
+// Covers: OVL-4
 #[test]
 fn neighbours_hear_at_once_that_a_node_has_moved() {
     let mut village = host(few());
@@ -157,6 +163,7 @@ fn neighbours_hear_at_once_that_a_node_has_moved() {
 }
 
 /// LNK-32.
+// Covers: LNK-32
 #[test]
 fn what_neighbours_see_is_told_unless_the_driver_forbids_it() {
     for tell_seen in [true, false] {
@@ -197,6 +204,7 @@ fn whom_the_driver_dialled_is_told_of_others_by_a_node_with_neighbours_enough() 
 }
 
 /// OVL-8.
+// Covers: OVL-8
 #[test]
 fn a_neighbour_that_asks_too_much_waits() {
     let mut village = host(few());
@@ -216,6 +224,7 @@ fn a_neighbour_that_asks_too_much_waits() {
 }
 
 /// OVL-12.
+// Covers: OVL-12, OVL-35
 #[test]
 fn who_wants_to_be_dialled_is_dialled_by_whoever_is_named() {
     let mut village = host(few());
@@ -234,6 +243,7 @@ fn who_wants_to_be_dialled_is_dialled_by_whoever_is_named() {
 }
 
 /// None of these records has the field ROUTES. OVL-16, OVL-19, RNG-1.
+// Covers: OVL-16, OVL-19
 #[test]
 fn a_question_is_answered_with_the_nearest_and_a_stray_answer_is_none() {
     let mut village = host(few());
@@ -285,6 +295,7 @@ fn with_dead_link() -> (Village, LinkId) {
 }
 
 /// RNG-38.
+// Covers: RNG-38
 #[test]
 fn only_the_first_message_waits_for_a_direct_link_that_has_died() {
     let (mut village, direct) = with_dead_link();
@@ -327,6 +338,7 @@ fn a_message_avoids_the_relay_whose_path_has_died_too() {
 }
 
 /// CON-25.
+// Covers: CON-25
 #[test]
 fn a_live_message_crosses_a_relay_although_the_senders_clock_is_two_minutes_slow() {
     let mut village = Village::row(3, 1);
@@ -354,6 +366,7 @@ fn a_link_that_may_pause_is_closed_only_after_forty_seconds() {
 }
 
 /// OVL-43. Node 1 is a member, and dials node 2 after its restart.
+// Covers: OVL-43
 #[test]
 fn a_remembered_peer_makes_no_member_of_a_node_that_has_not_served() {
     for (has_served, is_behind_nat, serves) in [

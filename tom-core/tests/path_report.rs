@@ -195,6 +195,7 @@ fn order(village: &mut Village, house: usize, from: &[(Class, u8)]) -> Vec<u8> {
 }
 
 /// RTE-38: bulk leaves after all else; within a queue the order is that of coming.
+// Covers: RTE-38
 #[test]
 fn bulk_leaves_last_and_the_rest_in_order() {
     let mut village = Village::row(2, 7);
@@ -235,6 +236,7 @@ fn class_and_trace_stand_in_the_envelope() {
 }
 
 /// A relay's receipts go before the envelopes that wait there, so that nobody retries for nothing.
+// Covers: RTE-38
 #[test]
 fn receipts_and_answers_leave_before_envelopes() {
     let mut village = Village::row(3, 9);

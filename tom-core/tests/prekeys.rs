@@ -199,6 +199,7 @@ fn what_waited_for_a_stranger_arrives_when_it_is_back() {
 }
 
 /// PRE-13.
+// Covers: PRE-13
 #[test]
 fn a_burst_that_is_sealed_again_to_a_new_prekey_still_gets_a_session() {
     let mut village = Village::new(5);

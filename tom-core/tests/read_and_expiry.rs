@@ -187,6 +187,7 @@ fn expiry_too_far_ahead_is_dropped() {
 }
 
 /// CON-11: without any clock a node refuses to send; it receives and acknowledges all the same.
+// Covers: CON-13
 #[test]
 fn clockless_node_refuses_to_send_and_receives() {
     let mut village = Village::new(9);
@@ -216,6 +217,7 @@ fn village_unix() -> u64 {
 }
 
 /// CON-12: two nodes without clocks and a neighbour that has one: its HELLO is enough.
+// Covers: CON-14
 #[test]
 fn time_comes_from_a_neighbours_hello() {
     let mut village = Village::new(10);
@@ -265,6 +267,7 @@ fn error(village: &mut Village, dumb: usize) -> i64 {
 }
 
 /// CON-14: a third of the neighbours lie by a day; it does not matter who comes first.
+// Covers: CON-14, CON-18
 #[test]
 fn liars_do_not_tell_the_time() {
     const DAY: i64 = 24 * 3_600;
@@ -280,6 +283,7 @@ fn liars_do_not_tell_the_time() {
 }
 
 /// CON-14: who outnumbers the honest later moves an agreed time by four minutes in an hour.
+// Covers: CON-14, CON-19
 #[test]
 fn agreed_time_moves_slowly() {
     let (mut village, dumb) = among(15, &[0, 0, 0]);

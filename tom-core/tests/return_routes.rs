@@ -111,6 +111,7 @@ fn nack(expiry: u32, reference: Reference, code: NackCode) -> Vec<u8> {
 }
 
 /// RTE-10, RTE-35: RESP, PASSED and NACK count only from the out-link of the newest copy.
+// Covers: RTE-50
 #[test]
 fn answers_from_another_link_are_dropped() {
     let mut village = Village::of(4, 4);
@@ -183,6 +184,7 @@ fn proof_after_the_relay_forgot_comes_with_the_next_attempt() {
 }
 
 /// RTE-14: the relay the message came over is gone; the ACK comes over the next attempt's way.
+// Covers: RTE-14
 #[test]
 fn lost_way_back_is_replaced_by_the_next_attempt() {
     let mut village = Village::of(4, 7);

@@ -194,6 +194,7 @@ fn ephemerals(village: &Village) -> Vec<[u8; 32]> {
 }
 
 /// SES-17: nothing kept opens what was settled.
+// Covers: CON-9, SES-45
 #[test]
 fn memory_stolen_after_message_200_opens_none_of_1_to_128() {
     old_messages_stay_closed(Settings::relay_mcu());
@@ -205,6 +206,7 @@ fn memory_and_records_stolen_after_message_200_open_none_of_1_to_128() {
 }
 
 /// DLV-5, CON-9: plaintext and ciphertext of what was settled are gone at both ends.
+// Covers: CON-9
 #[test]
 fn settled_messages_leave_nothing_at_either_end() {
     let mut village = small_pair(Settings::relay_mcu());
@@ -258,6 +260,7 @@ fn over_small_relay(durable: bool) -> Village {
 }
 
 /// DLV-22: nothing of an envelope stays where it passed.
+// Covers: MEM-5
 #[test]
 fn relay_keeps_no_16_bytes_of_what_it_forwarded() {
     let mut village = over_small_relay(false);

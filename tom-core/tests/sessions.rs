@@ -237,6 +237,7 @@ fn peer_that_lost_its_state_gets_the_message_once() {
 }
 
 /// Many messages under way when the peer loses its state: all arrive, each once.
+// Covers: SES-44
 #[test]
 fn messages_under_way_follow_a_renewal() {
     let mut village = Village::row(2, 6);
@@ -270,6 +271,7 @@ fn both_ends_start_again() {
 }
 
 /// SES-32: a forged NO_KEY renews at most every ten seconds and never makes anything plaintext.
+// Covers: SES-44
 #[test]
 fn forged_no_key_is_honoured_every_ten_seconds() {
     let mut village = Village::row(2, 8);

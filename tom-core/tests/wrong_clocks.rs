@@ -86,6 +86,7 @@ fn setting_the_clock_prolongs_no_life() {
 }
 
 /// CON-15: a node goes by the time of the one neighbour that it has dialled.
+// Covers: LNK-12
 #[test]
 fn clock_ahead_of_the_only_neighbour_hinders_nobody() {
     for off in [TWELVE_MINUTES, -TWELVE_MINUTES, 3 * DAY, -3 * DAY] {
@@ -114,6 +115,7 @@ fn whoever_dials_cannot_move_a_clock() {
 }
 
 /// CON-15, CON-17: of three nodes one is wrong, wherever it stands and whoever dialled: all write to all.
+// Covers: CON-21, CON-23
 #[test]
 fn one_wrong_clock_of_three_hinders_nobody() {
     for off in [TWELVE_MINUTES, -2 * DAY, 2 * DAY] {
@@ -178,6 +180,7 @@ fn each_wrong_in_its_own_way_moves_no_clock() {
 }
 
 /// CON-17: those who join over two nodes with wrong clocks do not pass the wrong time on: it is put right.
+// Covers: CON-17, CON-21
 #[test]
 fn wrong_time_does_not_spread() {
     let offs = [2 * DAY, 2 * DAY, 0, 0, 0, 0, 0];
@@ -206,6 +209,7 @@ fn wrong_time_does_not_spread() {
 }
 
 /// CON-17: each hears of the others' new clocks, and nobody is held back by what they showed before.
+// Covers: CON-17, CON-22
 #[test]
 fn clocks_that_are_all_set_at_once_move_all() {
     let mut village = of(9, &[-7_200; 3]);

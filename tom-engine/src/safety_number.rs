@@ -36,6 +36,7 @@ mod tests {
     use super::*;
     use crate::testing::key;
 
+    // Covers: IDN-11
     #[test]
     fn both_ends_get_the_number_of_the_worked_example() {
         let (a, b) = (key(0x11), key(0x22));

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Ann is linked to a public relay and to two friends behind NATs. The relay restarts, and she then invites Dan.
 # Right: her invite names the relay and neither friend, and Dan gets through.
+# Covers: INV-3
 # shellcheck source=homes.sh
 . "$(dirname "$(readlink -f "$0")")/homes.sh"
 public hub 1

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Ann has forwarded a port by hand. Two people have dialled it, and told her node its address.
 # Right: her next invite names that address, and Dan gets through.
+# Covers: INV-4
 # shellcheck source=homes.sh
 . "$(dirname "$(readlink -f "$0")")/homes.sh"
 home ann 1

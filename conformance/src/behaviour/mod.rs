@@ -7,6 +7,7 @@
 //! | `network` | that node among real ones, in the simulator |
 
 /// A table of cases: each function, with the rules that it checks. Newer ones name their version.
+/// `spec/tested.py` reads these tables too.
 macro_rules! cases {
     ($area:literal, $needs:literal; $($table:tt)+) => {
         cases! { $area, $needs, since V0_2; $($table)+ }
@@ -180,13 +181,6 @@ fn require_of<T>(scope: Scope, rule: &'static str, found: Option<T>, expected: &
 
 fn all<S: Setting>() -> impl Iterator<Item = &'static Case<S>> {
     S::CASES.iter().copied().flatten()
-}
-
-/// The name of each case, with its rules.
-pub(crate) fn cited() -> Vec<(String, Vec<String>)> {
-    let dialogues = all::<Dialogue>().map(|case| (case.name(), case.rules()));
-    let networks = all::<Network>().map(|case| (case.name(), case.rules()));
-    dialogues.chain(networks).collect()
 }
 
 /// The section and the rules of the case with this name.

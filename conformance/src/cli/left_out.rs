@@ -1,4 +1,4 @@
-//! Stands in for `generate`, `mutants` and `musts` in a build without them, and says how to get them.
+//! Stands in for `generate` and `mutants` in a build without them, and says how to get them.
 
 use std::ffi::OsString;
 

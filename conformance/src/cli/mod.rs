@@ -13,8 +13,6 @@ mod left_out;
 mod link;
 mod missing;
 #[cfg(feature = "generators")]
-mod musts;
-#[cfg(feature = "generators")]
 mod mutants;
 mod new_port;
 mod outcome;
@@ -35,7 +33,7 @@ use crate::files;
 use crate::output::remark;
 use crate::transcript::{self, Transcript};
 #[cfg(not(feature = "generators"))]
-use {left_out as generate, left_out as musts, left_out as mutants};
+use {left_out as generate, left_out as mutants};
 
 /// Checks that an implementation in any language conforms to ToM.
 #[derive(Debug, Parser)]
@@ -63,8 +61,6 @@ enum What {
     NewPort(new_port::Args),
     /// Check that the suite detects broken variants of the reference
     Mutants(mutants::Args),
-    /// Check or write the table of how each rule is tested
-    Musts(musts::Args),
     /// Check or write the generated vectors, and check the frozen transcripts
     Generate(generate::Args),
 }
@@ -130,7 +126,6 @@ pub fn main() -> ExitCode {
         What::Diff(args) => diff::run(&args),
         What::NewPort(args) => new_port::run(&args),
         What::Mutants(args) => mutants::run(&args),
-        What::Musts(args) => musts::run(&args),
         What::Generate(args) => generate::run(&args),
     };
     match done {

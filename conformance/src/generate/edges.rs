@@ -198,7 +198,12 @@ fn senders(sheet: &mut Sheet) -> Result<()> {
         weak.push((format!("2^255 - 19 + {more}"), "SmallOrder", over(more)));
     }
     for (comment, flag, x) in weak {
-        sheet.at("identity.md#identity", &["IDN-5", "SES-3", "SES-4"]);
+        let part = if flag == "NonCanonical" {
+            "IDN-9"
+        } else {
+            "IDN-10"
+        };
+        sheet.at("identity.md#identity", &["IDN-5", part, "SES-3", "SES-4"]);
         let (ask, _) = forged(sheet, x, comment.len() % 2 == 0)?;
         let comment = format!("a sender's u of {comment}");
         sheet.dropped(&comment, flag, ask, WEAK_KEY)?;

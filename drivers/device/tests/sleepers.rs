@@ -22,6 +22,7 @@ fn each_cell() -> impl Iterator<Item = Cell> {
 }
 
 /// SLP-1, SLP-15, SLP-18.
+// Covers: SLP-1, SLP-18
 #[test]
 fn a_reading_takes_under_a_second_of_listening_and_a_third_of_an_erase() {
     for mut cell in each_cell() {
@@ -87,6 +88,7 @@ fn the_third_reading_after_a_wrong_time_is_proven() {
 }
 
 /// SLP-14.
+// Covers: SLP-14
 #[test]
 fn a_day_without_a_gateway_costs_a_sleeper_under_two_minutes_an_hour() {
     let mut cell = Cell::new(1);
@@ -103,6 +105,7 @@ fn a_day_without_a_gateway_costs_a_sleeper_under_two_minutes_an_hour() {
 }
 
 /// SLP-15.
+// Covers: SLP-15
 #[test]
 fn a_device_that_loses_its_ram_twice_a_minute_keeps_its_duty_cycle_and_goes_on() {
     let mut cell = Cell::new(1);
@@ -131,6 +134,7 @@ fn readings_and_commands_cross_a_channel_that_loses_a_tenth() {
 }
 
 /// DEV-11.
+// Covers: DEV-11
 #[test]
 fn fifty_meters_that_wake_on_the_hour_spread_out_by_themselves() {
     let mut cell = Cell::new(50);
@@ -164,6 +168,7 @@ fn recovers(sensors: usize, duty: u16, hours: u64) {
 }
 
 /// SLP-16, SLP-17.
+// Covers: SLP-16, SLP-17
 #[test]
 fn a_hundred_and_twenty_sleepers_recover_at_a_duty_cycle_of_one_percent() {
     recovers(120, 10, 48);

@@ -10,6 +10,7 @@ fn sleeper() -> Lan {
     lan
 }
 
+// Covers: SLP-20
 #[test]
 fn a_sleeper_is_silent_between_readings_and_gets_its_mail_with_the_next() {
     let mut lan = sleeper();

@@ -386,6 +386,7 @@ fn a_worn_byte_costs_an_answer_and_no_record() {
 }
 
 /// ENT-6.
+// Covers: ENT-6
 #[test]
 fn a_stuck_generator_gives_a_new_seed_at_each_boot_wherever_the_power_was_cut() {
     use tom_core::entropy::{Drbg, Seed};

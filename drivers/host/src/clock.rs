@@ -91,6 +91,7 @@ pub fn unix_ms() -> u64 {
 mod tests {
     use super::*;
 
+    // Covers: DRV-33
     #[test]
     fn time_goes_forward_and_the_wall_clock_is_set() {
         let (a, b) = (nanos(), nanos());

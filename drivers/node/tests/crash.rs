@@ -215,6 +215,7 @@ fn lives(node: usize, ports: &[u16], dir: &Dir, log: &Mutex<Log>, kills: &Atomic
     }
 }
 
+// Covers: DRV-30
 #[test]
 fn killed_nodes_lose_nothing_and_repeat_nothing() {
     let dirs: Vec<Dir> = (0..NODES)

@@ -33,6 +33,7 @@ fn assert_decided(dir: &Dir, is_grant_shut: bool) {
     assert_eq!(status(dir)["doubts_grants"], is_grant_shut);
 }
 
+// Covers: DRV-35, DRV-36
 #[test]
 fn they_outlast_a_kill_with_or_without_a_store() {
     let with_and_without = [&[][..], &["--no-store"]];
@@ -51,6 +52,7 @@ fn they_outlast_a_kill_with_or_without_a_store() {
     }
 }
 
+// Covers: DRV-35, DRV-36
 #[test]
 fn they_move_with_a_backup_and_its_grants_are_shut_until_confirmed() {
     let [old, new] = ["old", "new"].map(Dir::new);

@@ -44,6 +44,7 @@ async fn linked() -> (Client, Client, Proxy) {
     (a, b, proxy)
 }
 
+// Covers: QLK-9
 #[tokio::test]
 async fn the_first_flight_delivers_a_message_once_however_often_it_is_replayed() {
     let (a, b, proxy) = linked().await;
@@ -84,6 +85,7 @@ async fn the_first_flight_delivers_a_message_once_however_often_it_is_replayed()
     assert!(timeout(IDLE / 6, inbox.next()).await.is_err());
 }
 
+// Covers: QLK-10
 #[tokio::test]
 async fn a_restarted_peer_rejects_early_data_and_still_gets_hello_and_the_message() {
     let (a, b, proxy) = linked().await;

@@ -14,6 +14,7 @@ fn kept(dir: &Dir) -> Value {
     status(dir)["network"]["kept"].clone()
 }
 
+// Covers: CUS-21, CUS-22
 #[test]
 fn a_holder_that_was_off_deletes_its_copy_once_it_and_the_sender_are_back() {
     let [holder_dir, ann, ben] = ["holder", "ann", "ben"].map(Dir::new);

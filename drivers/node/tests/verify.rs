@@ -22,6 +22,7 @@ fn wait_for_row(terminal: &Terminal, text: &str) {
     terminal.wait(text, |rows| rows.iter().any(|row| row.contains(text)));
 }
 
+// Covers: IDN-11
 #[test]
 fn both_ends_see_one_number_and_only_that_number_verifies() {
     let (ann, ben) = pair();

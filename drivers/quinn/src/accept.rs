@@ -113,6 +113,7 @@ async fn handshake(shared: Arc<Shared>, incoming: Incoming, permit: Permit) {
 mod tests {
     use super::*;
 
+    // Covers: QLK-11
     #[test]
     fn one_source_gets_only_its_share_of_the_handshakes() {
         let mut sources = Sources::default();

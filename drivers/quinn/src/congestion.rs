@@ -112,6 +112,7 @@ impl Controller for Adapter {
 mod tests {
     use super::*;
 
+    // Covers: QLK-12
     #[test]
     fn a_mark_cuts_the_window_and_a_lone_loss_does_not() {
         let now = tokio::time::Instant::now().into_std();

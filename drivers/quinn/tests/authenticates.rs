@@ -13,6 +13,7 @@ use crate::common::{Side, identity, pair};
 use tom_quinn::{ALPN, Config, DialError, Event, KeyRefusal};
 
 /// LNK-1: each side has proven its key before the link is up.
+// Covers: LNK-1, OVL-5, QLK-1
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn both_sides_learn_who_the_other_is() {
     let mut a = Side::new(1, Config::default());
@@ -114,6 +115,7 @@ async fn a_client_with_certificates_only_is_refused() {
     refused_as_client(None, false, ALPN).await;
 }
 
+// Covers: QLK-1
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_client_of_another_protocol_is_refused() {
     refused_as_client(Some(Key::honest(1)), true, b"h3").await;

@@ -11,6 +11,7 @@ use crate::common::raw::{self, Key};
 use crate::common::{Side, number, numbered, pair, patience, queued};
 use tom_quinn::{ALPN, Config, DownReason, Event, LinkId, MAX_MESSAGE, SendOutcome};
 
+// Covers: LNK-2, QLK-2
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn short_and_long_messages_arrive_in_both_directions() {
     let (mut a, to_b, mut b, to_a) = pair(Config::default()).await;

@@ -84,6 +84,7 @@ async fn an_early_link_comes_up_only_when_the_handshake_ends() {
     assert_eq!(b.transport.early(back), None);
 }
 
+// Covers: QLK-7
 #[tokio::test]
 async fn a_replayed_first_flight_delivers_nothing_and_displaces_no_link() {
     let (mut a, mut b, proxy) = acquainted([true, true]).await;
@@ -114,6 +115,7 @@ async fn a_replayed_first_flight_delivers_nothing_and_displaces_no_link() {
     assert_eq!(b.received().await, b"still here");
 }
 
+// Covers: QLK-9
 #[tokio::test]
 async fn a_first_flight_that_nothing_follows_never_makes_a_link() {
     let (mut a, mut b, proxy) = acquainted([true, true]).await;
@@ -126,6 +128,7 @@ async fn a_first_flight_that_nothing_follows_never_makes_a_link() {
     assert_eq!(b.events.try_recv(), None);
 }
 
+// Covers: QLK-6
 #[tokio::test]
 async fn a_ticket_does_not_vouch_for_another_identity() {
     let (mut a, _b, proxy) = acquainted([true, true]).await;

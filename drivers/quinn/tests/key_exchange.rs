@@ -45,6 +45,7 @@ async fn accept(groups: Groups) {
     assert_eq!(listener.up().await.peer, identity(1));
 }
 
+// Covers: QLK-13
 #[tokio::test]
 async fn a_classical_peer_gets_a_link_without_another_round_trip() {
     dial_in_one_round_trip(vec![X25519]).await;
@@ -88,6 +89,7 @@ impl ActiveKeyExchange for Unusable {
     }
 }
 
+// Covers: QLK-13
 #[cfg(any(target_arch = "x86_64", target_arch = "aarch64"))]
 #[tokio::test]
 async fn another_implementation_that_has_both_groups_gets_a_hybrid_link() {

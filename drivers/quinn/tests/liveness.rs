@@ -43,6 +43,7 @@ fn is_down(event: &Event) -> bool {
     matches!(event, Event::Down { .. })
 }
 
+// Covers: QLK-5
 #[tokio::test]
 async fn unanswered_data_ends_a_link_before_the_idle_timeout_and_the_peer_learns_why() {
     let (mut a, mut b) = (side(1, NEVER, None), side(2, NEVER, None));
@@ -62,6 +63,7 @@ async fn both_ends_of_an_idle_link_notice_a_cut() {
     times_out(&mut b, back).await;
 }
 
+// Covers: QLK-5
 #[tokio::test]
 async fn neither_loss_nor_a_stalled_process_ends_a_link() {
     let (mut a, mut b) = (side(1, OFTEN, None), side(2, OFTEN, None));
@@ -124,6 +126,7 @@ async fn one_silent_link_makes_the_others_migrate_or_end() {
     assert_ne!(relay.transport.remote(at_relay).unwrap(), before);
 }
 
+// Covers: QLK-3, QLK-4
 #[tokio::test]
 async fn a_resting_peer_is_left_alone_but_given_up_when_data_goes_unanswered() {
     let mut phone = side(1, OFTEN, Some(Duration::from_secs(30)));
@@ -140,6 +143,7 @@ async fn a_resting_peer_is_left_alone_but_given_up_when_data_goes_unanswered() {
     times_out(&mut b, back).await;
 }
 
+// Covers: QLK-3, QLK-4
 #[tokio::test]
 async fn a_peer_without_options_keeps_its_own_pace_with_a_resting_one() {
     let mut phone = side(1, OFTEN, Some(Duration::from_secs(30)));

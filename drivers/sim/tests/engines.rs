@@ -102,6 +102,7 @@ fn wait(sim: &mut Sim, secs: u64) {
 }
 
 /// SRV-26.
+// Covers: SRV-26
 #[test]
 fn a_burst_of_calls_is_shared_by_the_providers_and_spares_a_busy_one() {
     let mut sim = Sim::new(1);

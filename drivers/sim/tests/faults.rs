@@ -165,6 +165,7 @@ fn what_cannot_be_done_says_why() -> Result {
     Ok(())
 }
 
+// Covers: RNG-41
 #[test]
 fn nodes_behind_nats_find_the_ring_again_after_their_seeds_have_died_and_most_members_have_moved()
 -> Result {

@@ -41,6 +41,7 @@ fn a_broken_promise_fails_the_hunt_and_shrinks_to_its_event() {
 }
 
 /// CAR-25, GRP-17, FLW-37, FLW-38, NLK-56, OVL-12, OVL-43, SRV-12.
+// Covers: FLW-37, FLW-38, NLK-56
 #[test]
 fn what_the_hunt_has_found_stays_mended() {
     let found = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios/found");

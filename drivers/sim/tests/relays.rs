@@ -20,6 +20,7 @@ fn round(sim: &mut Sim, users: std::ops::Range<u32>) -> Result<(u64, Option<u32>
     Ok((took.0, relay))
 }
 
+// Covers: RNG-39, RNG-40
 #[test]
 fn a_conversation_moves_to_a_nearer_relay_and_outlives_it() -> Result<(), Error> {
     let mut sim = network(30, 12)?;
@@ -45,6 +46,7 @@ fn a_conversation_moves_to_a_nearer_relay_and_outlives_it() -> Result<(), Error>
     Ok(())
 }
 
+// Covers: MRT-6
 #[test]
 fn what_a_relay_carries_on_a_port_or_quietly_counts_at_both_ends() -> Result<(), Error> {
     let mut sim = network(2, 2)?;

@@ -29,6 +29,7 @@
  *   SILENT_HOLDER     she does not hear that her mail was unreadable
  *   OFFER_UNSTORED    the secret of an offer ends with its node's turn
  */
+// Covers: HYB-12
 #include "common.h"
 
 mtype = {

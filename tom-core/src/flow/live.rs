@@ -100,6 +100,7 @@ mod tests {
         live.note_sent(now, 1);
     }
 
+    // Covers: BBR-11
     #[test]
     fn a_way_that_has_stopped_being_wide_stays_narrow_for_a_minute() {
         let mut live = LiveWindow::default();

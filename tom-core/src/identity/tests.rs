@@ -70,6 +70,7 @@ fn small_order_and_non_canonical_keys_are_refused() {
     }
 }
 
+// Covers: IDN-4
 #[test]
 fn a_small_order_key_cannot_make_a_signature_verify() {
     // With the identity point, R = 0 and s = 0 pass the lenient check for every message.
@@ -194,12 +195,14 @@ proptest! {
     }
 
     /// Flipping the sign gives the same key as a second curve operation would.
+    // Covers: IDN-5
     #[test]
     fn other_sign_is_the_other_key_of_one_x(x: [u8; 32], one: bool, other: bool) {
         let (one, two) = (PublicKey::from_x(&XPublic(x), one), PublicKey::from_x(&XPublic(x), other));
         prop_assert_eq!(one.map(|key| key.with_sign(other)), two);
     }
 
+    // Covers: IDN-5, IDN-10
     #[test]
     fn any_x_key_gives_its_own_identity_or_none(x: [u8; 32], sign: bool) {
         if let Ok(key) = PublicKey::from_x(&XPublic(x), sign) {

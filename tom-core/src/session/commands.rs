@@ -202,6 +202,7 @@ impl LastCommand {
 mod tests {
     use super::*;
 
+    // Covers: DEV-24, DEV-25
     #[test]
     fn the_example_of_the_specification_is_written_and_read() {
         let mut content = *b"\x81on.......";

@@ -1,3 +1,5 @@
+// Covers: MEM-9
+
 use core::fmt::Write;
 use std::string::String;
 use std::{env, format, fs, println};

@@ -39,6 +39,7 @@ fn the_first_half_of_an_id_recalls_every_copy() {
 }
 
 /// CUS-21, CUS-22.
+// Covers: CUS-21, CUS-22
 #[test]
 fn a_recall_without_a_link_goes_on_after_a_restart() {
     let (mut village, id) = with_held_message(22);
@@ -55,6 +56,7 @@ fn a_recall_without_a_link_goes_on_after_a_restart() {
 }
 
 /// CUS-23.
+// Covers: CUS-23
 #[test]
 fn a_sender_that_is_put_back_to_before_its_recall_takes_no_holders_word_for_a_proof() {
     let (mut village, id) = with_held_message(23);

@@ -46,6 +46,7 @@ fn power_cuts_lose_and_double_nothing() {
 }
 
 /// Records do not pile up: when all is settled, taken and expired, nothing is left.
+// Covers: DRV-19
 #[test]
 fn records_go_when_their_matter_is_settled() {
     let mut village = with_session(11);
@@ -70,6 +71,7 @@ fn records_go_when_their_matter_is_settled() {
 }
 
 /// DRV-17: a record that is damaged is refused, and nothing else changes.
+// Covers: DRV-17
 #[test]
 fn damaged_records_are_refused() {
     let mut village = with_session(12);

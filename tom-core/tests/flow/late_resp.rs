@@ -47,6 +47,7 @@ fn sent_of_kind(village: &Village, house: usize, wanted: Kind) -> Vec<Vec<u8>> {
         .collect()
 }
 
+// Covers: FLW-32, FLW-33, FLW-34
 #[test]
 fn data_that_overtakes_its_resp_starts_no_second_handshake() {
     let mut village = strangers();
@@ -65,6 +66,7 @@ fn data_that_overtakes_its_resp_starts_no_second_handshake() {
 }
 
 /// Ann's proof overtakes the RESP too, so she says NO_KEY. She then answers no second handshake.
+// Covers: FLW-32, FLW-33, FLW-34
 #[test]
 fn a_renewal_ends_when_its_session_turns_out_to_work() {
     for ann_writes in [false, true] {
@@ -90,6 +92,7 @@ fn a_renewal_ends_when_its_session_turns_out_to_work() {
     }
 }
 
+// Covers: FLW-32, FLW-33, FLW-34
 #[test]
 fn a_held_message_does_not_wait_a_minute_for_each_lost_resp() {
     for (losses, limit) in [(1, 3), (2, 7), (4, 31)] {
@@ -110,6 +113,7 @@ fn a_held_message_does_not_wait_a_minute_for_each_lost_resp() {
     }
 }
 
+// Covers: FLW-32, FLW-33, FLW-34
 #[test]
 fn handshakes_that_got_no_resp_leave_room_for_a_request() {
     let mut village = strangers();

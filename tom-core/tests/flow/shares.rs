@@ -24,6 +24,7 @@ fn flood(village: &mut Village, stranger: usize, len: usize) {
     }
 }
 
+// Covers: FLW-1, FLW-2
 #[test]
 fn unread_mail_stops_neither_sending_nor_receiving_nor_relaying() {
     for len in [100, 60_000] {
@@ -43,6 +44,7 @@ fn unread_mail_stops_neither_sending_nor_receiving_nor_relaying() {
     }
 }
 
+// Covers: FLW-1, FLW-2
 #[test]
 fn absent_recipients_do_not_stop_messages_to_a_friend() {
     for (len, first_gets) in [(100, 768), (60_000, 19)] {
@@ -56,6 +58,7 @@ fn absent_recipients_do_not_stop_messages_to_a_friend() {
     }
 }
 
+// Covers: FLW-4, FLW-5
 #[test]
 fn a_sender_that_was_refused_for_an_hour_goes_on_as_soon_as_the_inbox_is_read() {
     let mut village = star(2);
@@ -82,6 +85,7 @@ fn strangers_write(village: &mut Village, count: usize) {
     }
 }
 
+// Covers: FLW-6
 #[test]
 fn a_newcomer_gets_a_session_while_first_messages_fill_their_table() {
     let mut village = Village::new(1);
@@ -96,6 +100,7 @@ fn a_newcomer_gets_a_session_while_first_messages_fill_their_table() {
     );
 }
 
+// Covers: FLW-3
 #[test]
 fn unread_strangers_leave_room_for_new_contacts() {
     let mut village = Village::new(1);
@@ -111,6 +116,7 @@ fn unread_strangers_leave_room_for_new_contacts() {
     }
 }
 
+// Covers: FLW-17
 #[test]
 fn a_full_table_of_sessions_prevents_no_new_one() {
     let mut village = Village::new(1);
@@ -125,6 +131,7 @@ fn a_full_table_of_sessions_prevents_no_new_one() {
     assert_eq!(village.sessions(0), 65);
 }
 
+// Covers: FLW-17
 #[test]
 fn a_session_that_a_crowd_has_evicted_is_replaced_at_once() {
     let mut village = Village::new(1);

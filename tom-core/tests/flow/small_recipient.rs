@@ -92,6 +92,7 @@ fn a_burst_under_loss_stays_in_its_session() {
     }
 }
 
+// Covers: FLW-31
 #[test]
 fn a_lost_resp_does_not_stall_a_burst_beyond_the_quota() {
     let mut village = leaf_and_sender(1);

@@ -52,6 +52,7 @@ fn feed_slow_reader(village: &mut Village, count: usize) -> u64 {
     longest
 }
 
+// Covers: FLW-10, FLW-13
 #[test]
 fn a_slow_reader_gets_every_message_once_and_never_waits_a_second() {
     for (durable, loss_percent) in [(true, 0), (false, 0), (true, 5), (false, 5)] {
@@ -78,6 +79,7 @@ fn a_slow_reader_gets_every_message_once_and_never_waits_a_second() {
     }
 }
 
+// Covers: FLW-8
 #[test]
 fn a_backlog_moves_into_the_session_as_soon_as_there_is_one() {
     for restart in [false, true] {
@@ -101,6 +103,7 @@ fn a_backlog_moves_into_the_session_as_soon_as_there_is_one() {
     }
 }
 
+// Covers: FLW-8
 #[test]
 fn a_backlog_survives_a_recipient_that_has_lost_the_session() {
     let (mut village, mut next) = (star(2), 0);
@@ -111,6 +114,7 @@ fn a_backlog_survives_a_recipient_that_has_lost_the_session() {
     assert_eq!(village.used(1, TableName::Outbox), 0);
 }
 
+// Covers: FLW-11, FLW-12
 #[test]
 fn long_messages_cross_a_slow_link_once() {
     for bits_per_second in [32_000, 64_000, 1_000_000] {
@@ -129,6 +133,7 @@ fn long_messages_cross_a_slow_link_once() {
     }
 }
 
+// Covers: FLW-7, FLW-9
 #[test]
 fn an_overloaded_relay_stays_busy_and_a_light_sender_waits_little() {
     for (len, most_delay) in [(1_000, 200), (60_000, 1_500)] {
@@ -165,6 +170,7 @@ fn a_long_message_leaves_when_its_session_is_stored_before_its_own_record() {
     );
 }
 
+// Covers: FLW-14
 #[test]
 fn messages_that_the_application_never_confirms_block_no_others() {
     let mut village = Village::row(2, 1);
@@ -176,6 +182,7 @@ fn messages_that_the_application_never_confirms_block_no_others() {
     assert_eq!(numbers(&village, 0).len(), 5);
 }
 
+// Covers: FLW-16
 #[test]
 fn a_new_message_wakes_a_queue_that_has_backed_off() {
     let mut village = star(3);
@@ -187,6 +194,7 @@ fn a_new_message_wakes_a_queue_that_has_backed_off() {
     assert!(prove(&mut village, 1, 2) < Span::from_secs(5));
 }
 
+// Covers: FLW-15
 #[test]
 fn a_queue_goes_into_custody_only_when_it_stalls() {
     let (mut village, mut next) = (Village::new(1), 0);
@@ -215,6 +223,7 @@ fn waiting_messages_expire_on_time() {
     assert_eq!(village.used(1, TableName::Blocks), 0);
 }
 
+// Covers: FLW-18
 #[test]
 fn a_counter_that_is_too_old_does_not_end_the_session() {
     let mut village = star(2);
@@ -243,6 +252,7 @@ fn a_counter_that_is_too_old_does_not_end_the_session() {
     );
 }
 
+// Covers: FLW-28
 #[test]
 fn a_node_whose_proofs_are_slow_repeats_each_message_about_once() {
     let mut village = star(3);

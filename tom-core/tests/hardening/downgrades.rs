@@ -189,6 +189,7 @@ fn forged_nacks_do_not_make_a_sender_give_up_a_prekey() {
 }
 
 /// HRD-12.
+// Covers: HRD-12
 #[test]
 fn a_newer_peer_record_without_a_prekey_ends_the_use_of_the_old_one() {
     let mut village = with_prekeys();

@@ -116,6 +116,7 @@ fn a_generator_that_repeats_itself_gives_two_first_messages_different_keys() {
 }
 
 /// HRD-7.
+// Covers: HRD-7
 #[test]
 fn another_content_under_a_known_id_is_delivered_once_and_not_taken_for_a_duplicate() {
     let mut village = pair(Settings::default(), Settings::default());
@@ -154,6 +155,7 @@ fn a_changed_envelope_is_neither_delivered_nor_proven() {
 }
 
 /// ENT-5.
+// Covers: ENT-5
 #[test]
 fn streams_of_one_seed_part_if_it_has_a_source() {
     static CALLS: AtomicU8 = AtomicU8::new(0);
@@ -170,6 +172,7 @@ fn streams_of_one_seed_part_if_it_has_a_source() {
 }
 
 /// HRD-14.
+// Covers: HRD-14
 #[test]
 fn a_node_that_resumes_no_session_spends_no_counter_twice_and_still_sends_in_one() {
     let mut village = pair(durable().resumes_sessions(false), Settings::default());

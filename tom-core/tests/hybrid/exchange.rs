@@ -35,6 +35,7 @@ fn carried_bytes(village: &Village) -> usize {
 }
 
 /// HYB-5, HYB-6, HYB-7, HYB-10.
+// Covers: HYB-5, HYB-6, HYB-10
 #[test]
 fn first_contact_takes_one_more_round_trip_and_under_4_kb() {
     let [classical, hybrid] = [None, PREFER].map(|policy| {
@@ -63,6 +64,7 @@ fn a_message_in_a_session_has_no_more_bytes() {
 }
 
 /// HYB-4.
+// Covers: HYB-4
 #[test]
 fn a_classical_peer_costs_one_round_trip_and_no_timeout() {
     let mut village = neighbours(PREFER, None);
@@ -78,6 +80,7 @@ fn a_classical_peer_costs_one_round_trip_and_no_timeout() {
 }
 
 /// HYB-11, HYB-13.
+// Covers: HYB-11
 #[test]
 fn a_peer_that_is_upgraded_becomes_hybrid_within_an_hour() {
     let mut village = town(2, PREFER, None);
@@ -93,6 +96,7 @@ fn a_peer_that_is_upgraded_becomes_hybrid_within_an_hour() {
 }
 
 /// HYB-9, HYB-21.
+// Covers: HYB-9, HYB-21
 #[test]
 fn mail_for_an_absent_stranger_leaves_classically_and_says_so() {
     let mut village = town(3, PREFER, PREFER);
@@ -112,6 +116,7 @@ fn mail_for_an_absent_stranger_leaves_classically_and_says_so() {
 }
 
 /// HYB-9.
+// Covers: HYB-9
 #[test]
 fn a_message_that_requires_a_key_waits_across_a_restart_until_its_recipient_is_back() {
     let mut village = town(4, PREFER, PREFER);
@@ -159,6 +164,7 @@ fn a_classical_node_refuses_a_message_that_requires_a_key() {
 }
 
 /// HYB-9.
+// Covers: HYB-9
 #[test]
 fn a_message_that_takes_any_protection_causes_no_exchange() {
     let mut village = neighbours(PREFER, PREFER);
@@ -169,6 +175,7 @@ fn a_message_that_takes_any_protection_causes_no_exchange() {
 }
 
 /// HYB-20.
+// Covers: HYB-20
 #[test]
 fn a_node_that_requires_a_key_neither_takes_nor_proves_classical_content() {
     let mut village = neighbours(None, Some(Policy::Require));
@@ -180,6 +187,7 @@ fn a_node_that_requires_a_key_neither_takes_nor_proves_classical_content() {
 }
 
 /// HYB-14.
+// Covers: HYB-13, HYB-14
 #[test]
 fn two_nodes_that_ask_each_other_at_once_agree() {
     let mut village = neighbours(PREFER, PREFER);
@@ -207,6 +215,7 @@ fn a_burst_of_long_and_short_first_messages_is_hybrid() {
 }
 
 /// HYB-8.
+// Covers: HYB-8
 #[test]
 fn nothing_leaves_under_a_key_that_is_not_stored() {
     let mut village = neighbours(PREFER, PREFER);
@@ -222,6 +231,7 @@ fn nothing_leaves_under_a_key_that_is_not_stored() {
 }
 
 /// HYB-20.
+// Covers: HYB-20
 #[test]
 fn a_node_that_requires_a_key_asks_a_sender_that_does_not() {
     let mut village = neighbours(Some(Policy::Any), Some(Policy::Require));
@@ -240,6 +250,7 @@ fn a_node_that_requires_a_key_asks_a_sender_that_does_not() {
 }
 
 /// HYB-20.
+// Covers: HYB-20
 #[test]
 fn it_also_asks_a_sender_whose_classical_session_is_older_than_its_policy() {
     let mut village = neighbours(Some(Policy::Any), Some(Policy::Any));
@@ -261,6 +272,7 @@ fn it_also_asks_a_sender_whose_classical_session_is_older_than_its_policy() {
 }
 
 /// HYB-25. Whether it overtakes depends on the seed.
+// Covers: HYB-25
 #[test]
 fn a_message_that_overtakes_its_ciphertext_is_kept_and_costs_no_round_trip() {
     for seed in 1..=20 {
@@ -279,6 +291,7 @@ fn a_message_that_overtakes_its_ciphertext_is_kept_and_costs_no_round_trip() {
 }
 
 /// HYB-15, HYB-25.
+// Covers: HYB-2, HYB-15
 #[test]
 fn a_seal_whose_ciphertext_is_late_gets_no_key_after_two_seconds_and_is_repeated() {
     use crate::common::wire::{kind, lose_envelopes};
@@ -300,6 +313,7 @@ fn a_seal_whose_ciphertext_is_late_gets_no_key_after_two_seconds_and_is_repeated
 }
 
 /// HYB-19.
+// Covers: HYB-19
 #[test]
 fn a_slow_link_is_spent_on_an_exchange_only_if_a_message_requires_it() {
     for slow_end in [ANN, BEN] {
@@ -326,6 +340,7 @@ fn a_slow_link_is_spent_on_an_exchange_only_if_a_message_requires_it() {
 }
 
 /// HYB-18.
+// Covers: HYB-18
 #[test]
 fn strangers_who_never_finish_their_exchanges_get_a_share_and_keep_nobody_out() {
     let mut village = Village::new(5);
@@ -385,6 +400,7 @@ fn contacts_can_fill_the_table_of_exchanges_and_the_next_one_waits_for_room() {
 }
 
 /// HYB-6. Ann restarts and gets the same key again, so she makes two ciphertexts for it.
+// Covers: HYB-5, HYB-6, HYB-10
 #[test]
 fn the_halves_of_two_ciphertexts_make_no_key() {
     let mut village = neighbours(PREFER, PREFER);

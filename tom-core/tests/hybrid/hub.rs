@@ -61,6 +61,7 @@ fn serve_many(mut village: Village, count: u32) -> usize {
 }
 
 /// FLW-35, HYB-17, HYB-28.
+// Covers: FLW-35, HYB-28
 #[test]
 fn newcomers_are_served_with_full_tables_of_contacts_pairs_and_seals() {
     let capacities = Capacities::desktop()
@@ -78,6 +79,7 @@ fn the_next_of_a_hundred_thousand_peers_is_heard_with_hybrid_encryption() {
 }
 
 /// HYB-27.
+// Covers: HYB-27
 #[test]
 fn an_idle_pair_makes_room_and_its_pin_stays_until_the_pins_are_full_too() {
     let mut village = hub(16, Capacities::desktop());
@@ -100,6 +102,7 @@ fn an_idle_pair_makes_room_and_its_pin_stays_until_the_pins_are_full_too() {
 }
 
 /// HYB-28.
+// Covers: FLW-35, HYB-28
 #[test]
 fn mail_for_many_who_never_answer_leaves_room_for_a_newcomer() {
     let mut village = hub(4_096, Capacities::desktop().contacts(128).outbox(128));

@@ -50,6 +50,7 @@ fn pair_record_len(village: &Village, at: usize) -> usize {
 }
 
 /// LET-1, LET-2, LET-3, LET-4.
+// Covers: LET-1, LET-2, LET-3, LET-4
 #[test]
 fn after_a_move_the_first_mail_arrives_both_ways() {
     for seed in 0..4 {
@@ -98,6 +99,7 @@ fn both_may_move_at_once() {
 }
 
 /// LET-4. Ann gets Ben's reply and his later offer in one turn, in an order that depends on the seed.
+// Covers: LET-1, LET-2, LET-3, LET-4
 #[test]
 fn a_late_reply_does_not_bring_back_a_key_that_its_writer_has_lost() {
     for seed in 0..8 {
@@ -113,6 +115,7 @@ fn a_late_reply_does_not_bring_back_a_key_that_its_writer_has_lost() {
 }
 
 /// LET-5. Ben has lost his pin too, and leaves before he would mail an offer.
+// Covers: LET-5
 #[test]
 fn a_sender_learns_that_her_mail_was_unreadable_and_seals_it_again() {
     let mut village = absent_friends(6);
@@ -132,6 +135,7 @@ fn a_sender_learns_that_her_mail_was_unreadable_and_seals_it_again() {
 }
 
 /// LET-8.
+// Covers: LET-8
 #[test]
 fn mail_outlasts_a_run_of_its_recipient_without_the_store() {
     let mut village = absent_friends(7);
@@ -151,6 +155,7 @@ fn mail_outlasts_a_run_of_its_recipient_without_the_store() {
 }
 
 /// LET-8. Ann's newest key is one that Ben has lost, so she mails an offer.
+// Covers: LET-8
 #[test]
 fn an_offer_outlasts_a_run_of_its_recipient_without_the_store() {
     let mut village = absent_friends(8);
@@ -175,6 +180,7 @@ fn an_offer_outlasts_a_run_of_its_recipient_without_the_store() {
 }
 
 /// LET-6, LET-7. She never hears of a refusal, since her envelope has expired when she is back.
+// Covers: LET-6, LET-7
 #[test]
 fn mail_that_is_written_once_a_day_becomes_readable_again() {
     for has_older_key in [false, true] {
@@ -209,6 +215,7 @@ fn meet_with_a_new_key(village: &mut Village) {
 }
 
 /// LET-2.
+// Covers: LET-1, LET-2, LET-3, LET-4
 #[test]
 fn the_secret_of_an_offer_leaves_the_record_after_two_days() {
     let mut village = absent_friends(7);
@@ -246,6 +253,7 @@ fn mail_waits_while_a_pinned_friend_stores_no_key() {
 }
 
 /// HYB-26.
+// Covers: HYB-26
 #[test]
 fn the_recipient_is_told_of_a_classical_copy_that_it_has_refused() {
     let mut village = town(9, PREFER, Some(Policy::Require));
@@ -262,6 +270,7 @@ fn the_recipient_is_told_of_a_classical_copy_that_it_has_refused() {
 }
 
 /// HYB-24.
+// Covers: HYB-24
 #[test]
 fn a_key_that_was_asked_for_without_a_link_makes_the_first_mail_hybrid() {
     let mut village = town(10, PREFER, PREFER);
@@ -279,6 +288,7 @@ fn a_key_that_was_asked_for_without_a_link_makes_the_first_mail_hybrid() {
 }
 
 /// CUS-20.
+// Covers: CUS-20
 #[test]
 fn long_mail_for_one_absent_recipient_leaves_room_for_anothers() {
     let mut village = absent_friends(11);

@@ -23,6 +23,7 @@ pub(super) fn assert_nothing_leaked(village: &Village) {
 }
 
 /// HYB-2, HYB-15.
+// Covers: HYB-2, HYB-15
 #[test]
 fn a_peer_that_has_lost_its_keys_is_reached_again_within_seconds() {
     let mut village = friends(1);
@@ -35,6 +36,7 @@ fn a_peer_that_has_lost_its_keys_is_reached_again_within_seconds() {
 }
 
 /// HYB-12, HYB-15. A round trip takes 10 ms, and the first retry would come after 300 ms.
+// Covers: HYB-12
 #[test]
 fn a_message_that_got_no_key_leaves_as_soon_as_there_is_a_new_key() {
     let mut village = friends(7);
@@ -48,6 +50,7 @@ fn a_message_that_got_no_key_leaves_as_soon_as_there_is_a_new_key() {
 }
 
 /// HYB-15.
+// Covers: HYB-2, HYB-15
 #[test]
 fn it_is_reached_even_if_every_nack_is_lost() {
     let mut village = friends(2);
@@ -62,6 +65,7 @@ fn it_is_reached_even_if_every_nack_is_lost() {
 }
 
 /// HYB-12.
+// Covers: HYB-12
 #[test]
 fn a_peer_that_turns_classical_gets_nothing_until_the_user_clears_the_pin() {
     let mut village = friends(3);
@@ -81,6 +85,7 @@ fn a_peer_that_turns_classical_gets_nothing_until_the_user_clears_the_pin() {
 }
 
 /// HYB-13, HYB-14.
+// Covers: HYB-13, HYB-14
 #[test]
 fn a_pair_key_is_replaced_daily_and_four_are_kept() {
     let mut village = friends(4);
@@ -103,6 +108,7 @@ fn a_pair_key_is_replaced_daily_and_four_are_kept() {
 }
 
 /// HYB-16, HYB-17.
+// Covers: HYB-16, HYB-17
 #[test]
 fn a_peer_without_storage_is_not_pinned_and_gets_its_mail() {
     let mut village = town(5, PREFER, PREFER);
@@ -122,6 +128,7 @@ fn a_peer_without_storage_is_not_pinned_and_gets_its_mail() {
 }
 
 /// HYB-12. Ann keeps her pin, though she may go back to an older copy of her records. Ben may lose all of his.
+// Covers: HYB-12
 #[test]
 fn no_loss_restart_or_restore_makes_content_classical() {
     for seed in 0..5 {
@@ -184,6 +191,7 @@ fn add_pairs(village: &mut Village, count: u16, are_chosen: bool) {
 }
 
 /// HYB-17.
+// Covers: HYB-16, HYB-17
 #[test]
 fn a_full_table_keeps_promises_and_the_pins_of_contacts() {
     let mut village = friends(6);

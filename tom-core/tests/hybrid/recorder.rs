@@ -91,6 +91,7 @@ fn conversation(hybrid: Option<Policy>) -> Village {
 }
 
 /// HYB-1, HYB-3, HYB-16.
+// Covers: HYB-1, HYB-3
 #[test]
 fn a_recorder_reads_only_the_exchange() {
     let village = conversation(PREFER);

@@ -1,4 +1,5 @@
 //! The duty cycle, and what is sent within it.
+// Covers: RAD-10, RAD-11, RAD-12, RAD-14
 
 use tom_core::radio::{Lora, Medium, MeshSettings};
 use tom_core::time::Span;

@@ -1,4 +1,5 @@
 //! Full tables, bad packets and the limit of 24 hours.
+// Covers: RAD-36, RAD-37, RAD-38
 
 use proptest::prelude::*;
 use tom_core::radio::MeshSettings;

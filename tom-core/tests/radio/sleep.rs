@@ -50,6 +50,7 @@ fn add_pinned<const N: usize, const B: usize, const G: usize>(
 }
 
 /// SLP-8, SLP-13.
+// Covers: SLP-13
 #[test]
 fn a_gateway_keeps_1024_guests_and_the_oldest_makes_room() {
     let mut air = Large::row(1, 1, GATEWAY);
@@ -160,6 +161,7 @@ fn others_leave_room_in_the_mailbox_for_each_guest_and_for_the_gateways_own_mail
 }
 
 /// SLP-4, SLP-6.
+// Covers: SLP-4, SLP-6
 #[test]
 fn a_pinned_sleeper_takes_the_time_only_from_a_fresh_answer_of_its_gateway() {
     let mut air = Small::row(1, 1, GATEWAY);

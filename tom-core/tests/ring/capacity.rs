@@ -8,6 +8,7 @@ fn request(nonce: u32, to: Who, len: usize) -> Vec<u8> {
 }
 
 /// OVL-31, RNG-16.
+// Covers: OVL-31, RNG-16
 #[test]
 fn a_node_takes_112_neighbours_and_their_list_fits_one_datagram() {
     let mut stage =
@@ -49,6 +50,7 @@ fn a_full_table_of_members_keeps_the_neighbours_and_takes_newcomers() {
 }
 
 /// RNG-25, FLW-29.
+// Covers: FLW-29, RNG-25
 #[test]
 fn the_513th_request_takes_the_oldest_way_back_of_its_own_link() {
     let mut stage = Stage::ring();
@@ -130,6 +132,7 @@ fn requests_for_a_blocked_link_leave_half_the_pool_to_messages() {
 }
 
 /// RNG-30.
+// Covers: RNG-30
 #[test]
 fn only_the_latest_sixteen_retries_count_against_a_link() {
     let mut stage = Stage::ring();

@@ -30,6 +30,7 @@ proptest! {
     }
 
     /// RNG-2.
+    // Covers: RNG-2
     #[test]
     fn a_shorter_or_longer_body_is_refused(whole in valid(), cut: usize, extra: u8) {
         let (kind, body) = (RingFrameType::from_code(whole[0]).unwrap(), &whole[3..]);
@@ -42,6 +43,7 @@ proptest! {
     }
 
     /// RNG-2.
+    // Covers: RNG-2
     #[test]
     fn a_damaged_frame_is_refused_or_written_back(mut whole in valid(), at in 0..64usize, with: u8) {
         let at = at % whole.len();
@@ -51,6 +53,7 @@ proptest! {
 }
 
 /// RNG-2.
+// Covers: RNG-2
 #[test]
 fn a_closed_node_does_not_know_the_frames_of_the_ring() {
     let mut stage = Stage::new(Settings::default());

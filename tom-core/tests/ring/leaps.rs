@@ -76,6 +76,7 @@ fn hop_after(stage: &mut Stage, dst: Who, hop: u8) -> Option<u8> {
 }
 
 /// RNG-36.
+// Covers: RNG-36, RNG-37
 #[test]
 fn a_far_relay_that_halves_the_distance_spends_no_hop_unless_it_is_the_first() {
     let mut stage = seeing(FAR - 10);
@@ -86,6 +87,7 @@ fn a_far_relay_that_halves_the_distance_spends_no_hop_unless_it_is_the_first() {
 }
 
 /// RNG-36.
+// Covers: RNG-36, RNG-37
 #[test]
 fn a_relay_that_is_near_or_gains_little_spends_a_hop() {
     assert_eq!(hop_after(&mut seeing(20), FAR, 7), Some(6));
@@ -93,6 +95,7 @@ fn a_relay_that_is_near_or_gains_little_spends_a_hop() {
 }
 
 /// RNG-37.
+// Covers: RNG-36, RNG-37
 #[test]
 fn a_resp_keeps_its_hop_only_at_a_far_relay() {
     for (dst, expected) in [(FAR, 3), (CLOSE, 2)] {

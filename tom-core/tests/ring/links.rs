@@ -3,6 +3,7 @@
 use super::*;
 
 /// RNG-7, RNG-14.
+// Covers: RNG-7, RNG-14
 #[test]
 fn the_homes_are_the_two_cheapest_members_around_the_handle() {
     for (server, homes) in [(3, [-2, 2]), (1, [-2, 1])] {
@@ -20,6 +21,7 @@ fn the_homes_are_the_two_cheapest_members_around_the_handle() {
 }
 
 /// RNG-14.
+// Covers: RNG-14
 #[test]
 fn a_measured_round_trip_counts_more_than_coordinates() {
     let mut stage = Stage::new(client());
@@ -33,6 +35,7 @@ fn a_measured_round_trip_counts_more_than_coordinates() {
 }
 
 /// RNG-14.
+// Covers: RNG-14
 #[test]
 fn a_negative_height_gains_nothing() {
     let mut stage = Stage::new(client());
@@ -44,6 +47,7 @@ fn a_negative_height_gains_nothing() {
 }
 
 /// RNG-14.
+// Covers: RNG-14
 #[test]
 fn coordinates_come_to_fit_the_measured_round_trips() {
     let mut stage = Stage::new(computer());
@@ -62,6 +66,7 @@ fn coordinates_come_to_fit_the_measured_round_trips() {
 }
 
 /// RNG-7.
+// Covers: RNG-7
 #[test]
 fn any_forwarding_participant_stands_in_for_a_home() {
     let mut stage = Stage::new(client());
@@ -75,6 +80,7 @@ fn any_forwarding_participant_stands_in_for_a_home() {
 }
 
 /// RNG-8.
+// Covers: RNG-8
 #[test]
 fn a_member_asks_two_members_on_each_side_to_be_its_leaves() {
     let mut stage = Stage::new(computer());
@@ -86,6 +92,7 @@ fn a_member_asks_two_members_on_each_side_to_be_its_leaves() {
 }
 
 /// RNG-8, RNG-12.
+// Covers: RNG-8, RNG-12
 #[test]
 fn a_replaced_leaf_stays_until_its_successor_is_a_neighbour() {
     let mut stage = Stage::new(computer());
@@ -104,6 +111,7 @@ fn a_replaced_leaf_stays_until_its_successor_is_a_neighbour() {
 }
 
 /// RNG-9.
+// Covers: RNG-9
 #[test]
 fn an_unknown_member_nearby_is_sought_ever_less_often_and_then_dialled() {
     let mut stage = Stage::new(client());
@@ -125,6 +133,7 @@ fn an_unknown_member_nearby_is_sought_ever_less_often_and_then_dialled() {
 }
 
 /// RNG-10.
+// Covers: RNG-10
 #[test]
 fn a_member_checks_its_position_at_growing_intervals() {
     let mut stage = Stage::new(computer());
@@ -138,6 +147,7 @@ fn a_member_checks_its_position_at_growing_intervals() {
 }
 
 /// RNG-10.
+// Covers: RNG-10
 #[test]
 fn a_node_dialled_without_need_is_asked_who_is_near() {
     let mut stage = Stage::ring();
@@ -148,6 +158,7 @@ fn a_node_dialled_without_need_is_asked_who_is_near() {
 }
 
 /// RNG-11.
+// Covers: RNG-11
 #[test]
 fn long_links_go_to_both_sides_and_to_all_distances() {
     let long_links = |settings| {
@@ -175,6 +186,7 @@ fn long_links_go_to_both_sides_and_to_all_distances() {
 }
 
 /// RNG-12.
+// Covers: RNG-12
 #[test]
 fn a_link_that_neither_end_needs_is_released() {
     let mut stage = Stage::ring();
@@ -187,6 +199,7 @@ fn a_link_that_neither_end_needs_is_released() {
 }
 
 /// RNG-13.
+// Covers: RNG-13
 #[test]
 fn a_lost_member_is_left_alone_for_a_while() {
     let mut stage = Stage::ring();
@@ -199,6 +212,7 @@ fn a_lost_member_is_left_alone_for_a_while() {
 }
 
 /// RNG-13.
+// Covers: RNG-13
 #[test]
 fn a_lost_member_that_returns_is_chosen_at_once() {
     let mut stage = Stage::ring();
@@ -210,6 +224,7 @@ fn a_lost_member_that_returns_is_chosen_at_once() {
 }
 
 /// RNG-13, OVL-33.
+// Covers: OVL-33, RNG-13
 #[test]
 fn a_request_is_sent_four_times_and_then_counts_as_refused() {
     let mut stage = Stage::new(client());
@@ -224,6 +239,7 @@ fn a_request_is_sent_four_times_and_then_counts_as_refused() {
 }
 
 /// RNG-15.
+// Covers: RNG-15
 #[test]
 fn a_member_dials_a_remembered_node_once_an_epoch_and_a_client_never() {
     for (settings, dials) in [(computer(), 1..=2), (client(), 0..=0)] {
@@ -235,6 +251,7 @@ fn a_member_dials_a_remembered_node_once_an_epoch_and_a_client_never() {
 }
 
 /// RNG-15.
+// Covers: RNG-15
 #[test]
 fn a_node_without_neighbours_dials_more_and_more_nodes_at_once() {
     let mut stage = Stage::new(client());
@@ -256,6 +273,7 @@ fn a_node_without_neighbours_dials_more_and_more_nodes_at_once() {
 }
 
 /// OVL-10, OVL-31.
+// Covers: OVL-10, OVL-31
 #[test]
 fn a_node_at_its_limit_refuses_ask_and_accepts_need() {
     let mut stage = Stage::new(with(|it| it.most(9))).in_ring();
@@ -270,6 +288,7 @@ fn a_node_at_its_limit_refuses_ask_and_accepts_need() {
 }
 
 /// OVL-31, OVL-32.
+// Covers: OVL-31, OVL-32
 #[test]
 fn without_room_long_links_go_first_and_then_the_commonest_block() {
     // There is room for 15 neighbours, and eight are there.
@@ -295,6 +314,7 @@ fn without_room_long_links_go_first_and_then_the_commonest_block() {
 }
 
 /// OVL-15.
+// Covers: OVL-15
 #[test]
 fn a_dialled_link_of_no_more_use_is_closed() {
     let mut stage = Stage::ring();
@@ -317,6 +337,7 @@ fn a_dialled_link_of_no_more_use_is_closed() {
 }
 
 /// OVL-34.
+// Covers: OVL-34
 #[test]
 fn a_node_asks_four_times_to_be_dialled_and_starts_over_when_it_moves() {
     let mut stage = Stage::new(computer());
@@ -331,6 +352,7 @@ fn a_node_asks_four_times_to_be_dialled_and_starts_over_when_it_moves() {
 }
 
 /// OVL-35.
+// Covers: OVL-35
 #[test]
 fn meet_is_passed_to_a_member_that_does_not_list_the_asker() {
     let mut stage = Stage::ring();

@@ -3,6 +3,7 @@
 use super::*;
 
 /// RNG-16.
+// Covers: RNG-16
 #[test]
 fn a_list_names_neighbours_and_outsiders_but_no_friends() {
     let listed = |settings| {
@@ -24,6 +25,7 @@ fn a_list_names_neighbours_and_outsiders_but_no_friends() {
 }
 
 /// RNG-17.
+// Covers: RNG-17
 #[test]
 fn a_new_neighbour_gets_the_whole_list_and_then_only_changes() {
     let mut stage = Stage::ring();
@@ -48,6 +50,7 @@ fn a_new_neighbour_gets_the_whole_list_and_then_only_changes() {
 }
 
 /// RNG-17.
+// Covers: RNG-17
 #[test]
 fn leaves_hear_of_a_change_at_once_and_others_in_batches() {
     let mut stage = Stage::ring();
@@ -63,6 +66,7 @@ fn leaves_hear_of_a_change_at_once_and_others_in_batches() {
 }
 
 /// RNG-17.
+// Covers: RNG-17
 #[test]
 fn an_unchanged_list_costs_one_empty_frame_an_epoch() {
     let mut stage = Stage::ring();
@@ -77,6 +81,7 @@ fn an_unchanged_list_costs_one_empty_frame_an_epoch() {
 }
 
 /// RNG-18.
+// Covers: RNG-18
 #[test]
 fn a_list_counts_as_yes_or_is_answered_with_bye() {
     let mut stage = Stage::new(client());
@@ -90,6 +95,7 @@ fn a_list_counts_as_yes_or_is_answered_with_bye() {
 }
 
 /// RNG-18.
+// Covers: RNG-18
 #[test]
 fn slots_change_or_replace_a_list_and_an_older_version_is_ignored() {
     let mut stage = Stage::ring();
@@ -108,6 +114,7 @@ fn slots_change_or_replace_a_list_and_an_older_version_is_ignored() {
 }
 
 /// RNG-18.
+// Covers: RNG-18
 #[test]
 fn after_a_gap_the_list_is_asked_for_until_it_comes() {
     let mut stage = Stage::ring();
@@ -121,6 +128,7 @@ fn after_a_gap_the_list_is_asked_for_until_it_comes() {
 }
 
 /// RNG-18.
+// Covers: RNG-18
 #[test]
 fn resend_is_answered_with_the_whole_list() {
     let mut stage = Stage::ring();

@@ -56,6 +56,7 @@ pub fn holder() -> Stage {
 }
 
 /// CUS-4.
+// Covers: CUS-4
 #[test]
 fn a_sender_asks_its_homes_and_the_nearest_member_and_counts_each_once() {
     for (nearest, expected) in [(69, 3), (2, 2)] {
@@ -87,6 +88,7 @@ fn a_sender_asks_its_homes_and_the_nearest_member_and_counts_each_once() {
 }
 
 /// CUS-4, CUS-9.
+// Covers: CUS-4, CUS-9
 #[test]
 fn mail_follows_the_leaf_set() {
     let mut stage = holder();
@@ -127,6 +129,7 @@ fn mail_spreads_while_its_recipient_is_still_in_the_leaf_set() {
 }
 
 /// CUS-7, CUS-8, CUS-9.
+// Covers: CUS-7, CUS-8, CUS-9
 #[test]
 fn mail_is_handed_over_when_a_list_names_its_recipient_and_the_leaves_get_the_proof() {
     let mut stage = holder();
@@ -148,6 +151,7 @@ fn mail_is_handed_over_when_a_list_names_its_recipient_and_the_leaves_get_the_pr
 }
 
 /// CUS-9.
+// Covers: CUS-9
 #[test]
 fn a_holder_that_hands_mail_over_tells_the_nearest_member() {
     let mut stage = Stage::ring();
@@ -161,6 +165,7 @@ fn a_holder_that_hands_mail_over_tells_the_nearest_member() {
 }
 
 /// CUS-9.
+// Covers: CUS-9
 #[test]
 fn only_a_check_from_a_leaf_postpones_a_round() {
     for (from, postpones) in [(1, true), (CLIENT, false)] {
@@ -180,6 +185,7 @@ fn only_a_check_from_a_leaf_postpones_a_round() {
 }
 
 /// CUS-12.
+// Covers: CUS-12
 #[test]
 fn a_sender_that_finds_a_neighbour_asks_for_news() {
     let mut stage = Stage::new(client());
@@ -195,6 +201,7 @@ fn a_sender_that_finds_a_neighbour_asks_for_news() {
 }
 
 /// CUS-4.
+// Covers: CUS-4
 #[test]
 fn an_unanswered_check_along_the_ring_is_repeated_three_times() {
     let mut stage = at_rest();
@@ -205,6 +212,7 @@ fn an_unanswered_check_along_the_ring_is_repeated_three_times() {
 }
 
 /// CUS-7.
+// Covers: CUS-7
 #[test]
 fn a_reply_from_the_recipient_starts_a_hand_over() {
     let mut stage = Stage::ring();

@@ -7,6 +7,7 @@ use tom_core::wire::{Frame, Frames};
 use super::*;
 
 /// RNG-1.
+// Covers: RNG-1
 #[test]
 fn a_node_says_that_it_routes_and_spares_those_that_do_not() {
     let mut stage = Stage::new(computer());
@@ -26,6 +27,7 @@ fn a_node_says_that_it_routes_and_spares_those_that_do_not() {
 }
 
 /// RNG-3.
+// Covers: RNG-3
 #[test]
 fn a_position_follows_the_first_public_block_or_else_the_handle() {
     let handle = Handle([1, 2, 3, 4, 5, 6, 7, 8]);
@@ -45,6 +47,7 @@ fn a_position_follows_the_first_public_block_or_else_the_handle() {
 }
 
 /// RNG-3.
+// Covers: RNG-3
 #[test]
 fn only_public_addresses_have_a_block() {
     let private = "0.1.1.1 10.1.1.1 100.64.0.0 100.127.255.255 127.0.0.1 169.254.1.1 172.16.0.0 \
@@ -59,6 +62,7 @@ fn only_public_addresses_have_a_block() {
 }
 
 /// RNG-4, OVL-12.
+// Covers: OVL-12, RNG-4
 #[test]
 fn a_node_joins_when_a_stranger_dials_it_if_it_forwards() {
     for (settings, joins) in [
@@ -86,6 +90,7 @@ fn a_node_joins_when_a_stranger_dials_it_if_it_forwards() {
 }
 
 /// RNG-4.
+// Covers: RNG-4
 #[test]
 fn weak_nodes_leave_a_ring_that_has_grown() {
     for mut stage in [
@@ -100,6 +105,7 @@ fn weak_nodes_leave_a_ring_that_has_grown() {
 }
 
 /// RNG-4, OVL-12.
+// Covers: OVL-12, RNG-4
 #[test]
 fn a_member_stays_while_a_strangers_link_is_up_at_its_address() {
     let mut stage = Stage::new(computer());
@@ -113,6 +119,7 @@ fn a_member_stays_while_a_strangers_link_is_up_at_its_address() {
 }
 
 /// RNG-5.
+// Covers: RNG-5
 #[test]
 fn a_false_position_is_refused() {
     // The claimed address, the one seen, whether the host dialled, and whether the claim counts.
@@ -146,6 +153,7 @@ fn a_false_position_is_refused() {
 }
 
 /// RNG-5, RNG-19.
+// Covers: RNG-5, RNG-19
 #[test]
 fn a_node_that_does_not_forward_is_no_member_and_no_next_hop() {
     let mut stage = Stage::ring();
@@ -156,6 +164,7 @@ fn a_node_that_does_not_forward_is_no_member_and_no_next_hop() {
 }
 
 /// RNG-5.
+// Covers: RNG-5
 #[test]
 fn a_member_is_dialled_at_the_address_that_gives_it_its_position() {
     let both = "2001:db8::1 198.51.100.1";
@@ -171,6 +180,7 @@ fn a_member_is_dialled_at_the_address_that_gives_it_its_position() {
 }
 
 /// RNG-6, RNG-27.
+// Covers: RNG-6, RNG-27
 #[test]
 fn a_ring_is_small_until_six_sectors_are_in_sight() {
     let mut stage = Stage::new(computer());
@@ -184,6 +194,7 @@ fn a_ring_is_small_until_six_sectors_are_in_sight() {
 }
 
 /// OVL-20.
+// Covers: OVL-20
 #[test]
 fn the_size_of_the_ring_is_told_with_its_error() {
     // Every fourth of the 256 identities is a member.
@@ -198,6 +209,7 @@ fn the_size_of_the_ring_is_told_with_its_error() {
 }
 
 /// RNG-6, RNG-8.
+// Covers: RNG-6, RNG-8
 #[test]
 fn many_keys_in_one_block_count_as_one_member() {
     let mut stage = Stage::new(computer());
@@ -226,6 +238,7 @@ fn many_keys_in_one_block_count_as_one_member() {
 }
 
 /// RNG-5.
+// Covers: RNG-5
 #[test]
 fn a_public_node_cannot_name_a_member_at_a_private_address() {
     let mut stage = Stage::new(client());
@@ -238,6 +251,7 @@ fn a_public_node_cannot_name_a_member_at_a_private_address() {
 }
 
 /// RNG-6.
+// Covers: RNG-6
 #[test]
 fn the_list_of_a_neighbour_that_invited_itself_does_not_change_the_size() {
     let mut stage = Stage::new(computer());

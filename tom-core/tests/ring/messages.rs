@@ -5,6 +5,7 @@ use tom_core::wire::{Body, NackCode};
 use super::*;
 
 /// RNG-19, RNG-21.
+// Covers: RNG-19, RNG-21
 #[test]
 fn a_copy_goes_to_who_lists_its_destination_or_else_sees_nearer() {
     let mut stage = Stage::ring();
@@ -19,6 +20,7 @@ fn a_copy_goes_to_who_lists_its_destination_or_else_sees_nearer() {
 }
 
 /// RNG-19.
+// Covers: RNG-19
 #[test]
 fn a_copy_never_goes_back_over_its_in_link() {
     let mut stage = Stage::ring();
@@ -27,6 +29,7 @@ fn a_copy_never_goes_back_over_its_in_link() {
 }
 
 /// RNG-20.
+// Covers: RNG-20
 #[test]
 fn a_relay_gives_the_next_attempt_to_another_neighbour() {
     let mut stage = Stage::ring();
@@ -52,6 +55,7 @@ pub fn nearest_to_one() -> Stage {
 }
 
 /// RNG-21.
+// Covers: RNG-21
 #[test]
 fn where_the_way_ends_a_copy_waits_for_its_destination() {
     for to in [1, 10] {
@@ -69,6 +73,7 @@ fn where_the_way_ends_a_copy_waits_for_its_destination() {
 }
 
 /// RNG-21.
+// Covers: RNG-21
 #[test]
 fn a_copy_whose_destination_stays_away_is_refused() {
     let mut stage = nearest_to_one();
@@ -88,6 +93,7 @@ fn a_copy_whose_destination_stays_away_is_refused() {
 }
 
 /// RNG-22.
+// Covers: RNG-22
 #[test]
 fn a_sender_tries_its_first_link_twice_and_then_another() {
     let mut stage = Stage::new(client()).in_ring();
@@ -105,6 +111,7 @@ fn a_sender_tries_its_first_link_twice_and_then_another() {
 }
 
 /// RNG-22.
+// Covers: RNG-22
 #[test]
 fn a_sender_does_not_let_the_way_end_at_itself() {
     let mut stage = nearest_to_one();
@@ -113,6 +120,7 @@ fn a_sender_does_not_let_the_way_end_at_itself() {
 }
 
 /// RNG-22.
+// Covers: RNG-22
 #[test]
 fn a_relay_outside_the_open_network_is_asked_at_the_second_attempt() {
     let mut stage = Stage::ring();
@@ -127,6 +135,7 @@ fn a_relay_outside_the_open_network_is_asked_at_the_second_attempt() {
 }
 
 /// RNG-23.
+// Covers: RNG-23
 #[test]
 fn only_a_second_message_starts_an_introduction() {
     let mut tiny = Stage::new(computer());
@@ -154,6 +163,7 @@ fn only_a_second_message_starts_an_introduction() {
 }
 
 /// RNG-20.
+// Covers: RNG-20
 #[test]
 fn clients_that_list_a_destination_do_not_get_every_attempt() {
     let mut stage = Stage::ring();

@@ -52,6 +52,7 @@ fn relays(village: &mut Village, from: usize, to: usize) -> u64 {
 }
 
 /// RNG-19, RNG-21, RNG-23.
+// Covers: RNG-19, RNG-21, RNG-23
 #[test]
 fn a_first_message_crosses_several_relays_with_no_dial_and_no_timer() {
     let mut village = network(32, 24);
@@ -94,6 +95,7 @@ fn add_two_ends(village: &mut Village, settings: Settings) -> [usize; 2] {
 }
 
 /// RNG-42.
+// Covers: RNG-42
 #[test]
 fn a_first_message_needs_no_retry_if_one_of_its_two_copies_is_lost() {
     for is_unlisted in [false, true] {
@@ -109,6 +111,7 @@ fn a_first_message_needs_no_retry_if_one_of_its_two_copies_is_lost() {
 }
 
 /// RNG-42.
+// Covers: RNG-42
 #[test]
 fn a_message_in_a_session_takes_two_ways_only_after_a_pause() {
     let mut village = network(24, 24);
@@ -142,6 +145,7 @@ fn a_message_in_a_session_takes_two_ways_only_after_a_pause() {
 }
 
 /// HYB-29.
+// Covers: HYB-29
 #[cfg(feature = "hybrid")]
 #[test]
 fn a_lost_question_for_a_key_is_repeated_after_one_round_trip() {
@@ -157,6 +161,7 @@ fn a_lost_question_for_a_key_is_repeated_after_one_round_trip() {
 }
 
 /// RNG-19, RNG-21. The relay is a member in one case, and only stands in as a home in the other.
+// Covers: RNG-19, RNG-21
 #[test]
 fn a_neighbours_neighbour_is_reached_at_once() {
     for settings in [computer(), client()] {
@@ -174,6 +179,7 @@ fn a_neighbours_neighbour_is_reached_at_once() {
 }
 
 /// RNG-17, RNG-18.
+// Covers: RNG-17, RNG-18
 #[test]
 fn a_ring_forms_although_its_first_lists_are_lost() {
     let mut village = Village::new(1);
@@ -214,6 +220,7 @@ fn assert_one_ring(village: &mut Village, members: usize) {
 }
 
 /// RNG-8, RNG-10.
+// Covers: RNG-8, RNG-10
 #[test]
 fn one_link_joins_two_rings() {
     let mut village = network(8, 8);
@@ -224,6 +231,7 @@ fn one_link_joins_two_rings() {
 }
 
 /// CUS-4, CUS-8, CUS-9.
+// Covers: CUS-4, CUS-8, CUS-9
 #[test]
 fn mail_outlives_its_first_holders_and_its_proof_clears_the_later_ones() {
     let holders =

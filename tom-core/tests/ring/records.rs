@@ -34,6 +34,7 @@ pub fn answer_find(stage: &mut Stage, who: Who, relays: &[Who]) {
 }
 
 /// OVL-19.
+// Covers: OVL-19
 #[test]
 fn find_is_answered_with_the_record_or_four_near_it() {
     let mut stage = Stage::ring();
@@ -48,6 +49,7 @@ fn find_is_answered_with_the_record_or_four_near_it() {
 }
 
 /// RNG-24.
+// Covers: RNG-24
 #[test]
 fn a_home_answers_find_for_its_client_once_it_has_the_record() {
     let mut stage = Stage::ring();
@@ -59,6 +61,7 @@ fn a_home_answers_find_for_its_client_once_it_has_the_record() {
 }
 
 /// OVL-21, OVL-39.
+// Covers: OVL-21, OVL-39
 #[test]
 fn a_record_goes_to_the_neighbours_at_once_and_along_the_ring_at_a_slower_pace() {
     let mut stage = Stage::new(client());
@@ -89,6 +92,7 @@ fn passed_on(stage: &mut Stage, who: Who, at: &str) -> Vec<Who> {
 }
 
 /// OVL-44.
+// Covers: OVL-44
 #[test]
 fn a_small_network_hears_of_each_members_moves_at_a_limited_rate() {
     let mut stage = Stage::new(computer());
@@ -124,6 +128,7 @@ fn a_small_network_hears_of_each_members_moves_at_a_limited_rate() {
 }
 
 /// OVL-44.
+// Covers: OVL-44
 #[test]
 fn a_node_without_neighbours_dials_a_member_where_it_has_moved() {
     let mut stage = Stage::new(client());
@@ -145,6 +150,7 @@ fn a_node_without_neighbours_dials_a_member_where_it_has_moved() {
 }
 
 /// OVL-41.
+// Covers: OVL-41
 #[test]
 fn a_record_names_the_homes_with_the_best_first() {
     let mut stage = Stage::new(client());
@@ -160,6 +166,7 @@ fn a_record_names_the_homes_with_the_best_first() {
 }
 
 /// OVL-22, OVL-23.
+// Covers: OVL-22, OVL-23
 #[test]
 fn after_two_lost_copies_the_destination_or_its_relays_are_dialled() {
     for (relays, dialled) in [(&[][..], &[70][..]), (&[71, 72, 73], &[71, 72])] {
@@ -191,12 +198,14 @@ fn conversation(settings: Settings) -> Stage {
 }
 
 /// OVL-22.
+// Covers: OVL-22
 #[test]
 fn a_conversation_over_several_relays_moves_to_the_recipients_home() {
     assert_eq!(conversation(computer()).copies().pop().unwrap().0, 71);
 }
 
 /// NAT-28.
+// Covers: NAT-28
 #[test]
 fn the_relay_stays_linked_for_as_long_as_the_direct_link() {
     let mut stage = conversation(computer().traversal(Some(TraversalSettings::default())));
@@ -214,6 +223,7 @@ fn the_relay_stays_linked_for_as_long_as_the_direct_link() {
 }
 
 /// OVL-24.
+// Covers: OVL-24
 #[test]
 fn an_absent_destination_is_sought_ever_less_often() {
     let mut stage = Stage::ring();
@@ -230,6 +240,7 @@ fn an_absent_destination_is_sought_ever_less_often() {
 }
 
 /// OVL-42.
+// Covers: OVL-42
 #[test]
 fn find_is_repeated_over_other_links_until_the_record_comes() {
     let mut stage = Stage::ring();

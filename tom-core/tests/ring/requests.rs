@@ -5,6 +5,7 @@ use super::*;
 const UNEXPECTED: Verdict = Verdict::Dropped(DropReason::ReachUnknown);
 
 /// RNG-24.
+// Covers: RNG-24
 #[test]
 fn a_request_starts_with_a_fresh_nonce_and_sixteen_hops() {
     let mut stage = Stage::ring();
@@ -22,6 +23,7 @@ fn a_request_starts_with_a_fresh_nonce_and_sixteen_hops() {
 }
 
 /// RNG-24, RNG-25.
+// Covers: RNG-24, RNG-25
 #[test]
 fn a_relay_passes_any_request_on_and_its_reply_back() {
     let mut stage = Stage::ring();
@@ -39,6 +41,7 @@ fn a_relay_passes_any_request_on_and_its_reply_back() {
 }
 
 /// RNG-24.
+// Covers: RNG-24
 #[test]
 fn a_request_that_cannot_go_on_is_answered() {
     let answers = |stage: &mut Stage, nonce, hop, target| {
@@ -57,6 +60,7 @@ fn a_request_that_cannot_go_on_is_answered() {
 }
 
 /// RNG-19.
+// Covers: RNG-19
 #[test]
 fn a_request_for_a_members_own_position_ends_next_to_it() {
     let mut stage = Stage::ring();
@@ -66,6 +70,7 @@ fn a_request_for_a_members_own_position_ends_next_to_it() {
 }
 
 /// RNG-24.
+// Covers: RNG-24
 #[test]
 fn near_is_answered_with_the_eight_nearest_members() {
     let mut stage = Stage::ring();
@@ -80,6 +85,7 @@ fn near_is_answered_with_the_eight_nearest_members() {
 }
 
 /// RNG-25.
+// Covers: RNG-25
 #[test]
 fn a_reply_counts_only_over_the_out_link_in_time_and_sixteen_times() {
     let mut stage = Stage::ring();
@@ -101,6 +107,7 @@ fn a_reply_counts_only_over_the_out_link_in_time_and_sixteen_times() {
 }
 
 /// RNG-26.
+// Covers: RNG-26
 #[test]
 fn a_neighbour_that_sends_too_many_requests_or_lists_waits() {
     let mut stage = Stage::ring();
@@ -121,6 +128,7 @@ fn a_neighbour_that_sends_too_many_requests_or_lists_waits() {
 }
 
 /// RNG-25.
+// Covers: RNG-25
 #[test]
 fn only_the_first_reply_to_near_is_used() {
     let mut stage = Stage::ring();

@@ -22,6 +22,7 @@ fn pauses(stage: &Stage) -> Vec<u64> {
 }
 
 /// RNG-27.
+// Covers: RNG-27
 #[test]
 fn a_new_neighbour_is_probed_at_once_and_then_hourly() {
     let mut stage = Stage::ring();
@@ -47,6 +48,7 @@ fn a_new_neighbour_is_probed_at_once_and_then_hourly() {
 }
 
 /// RNG-27.
+// Covers: RNG-27
 #[test]
 fn near_finds_the_key_for_a_probe() {
     let mut stage = Stage::ring();
@@ -56,6 +58,7 @@ fn near_finds_the_key_for_a_probe() {
 }
 
 /// RNG-27.
+// Covers: RNG-27
 #[test]
 fn a_forged_proof_passes_no_probe() {
     let mut stage = with_black_hole();
@@ -70,6 +73,7 @@ fn a_forged_proof_passes_no_probe() {
 }
 
 /// RNG-16, RNG-20, RNG-28.
+// Covers: RNG-16, RNG-20, RNG-28
 #[test]
 fn after_two_lost_probes_a_neighbour_is_bypassed_until_it_passes_one() {
     let mut stage = with_black_hole();
@@ -87,6 +91,7 @@ fn after_two_lost_probes_a_neighbour_is_bypassed_until_it_passes_one() {
 }
 
 /// RNG-29.
+// Covers: RNG-29
 #[test]
 fn a_failed_relay_is_tried_after_a_minute_and_after_an_hour_and_can_recover() {
     let mut stage = with_black_hole();
@@ -99,6 +104,7 @@ fn a_failed_relay_is_tried_after_a_minute_and_after_an_hour_and_can_recover() {
 }
 
 /// RNG-29.
+// Covers: RNG-29
 #[test]
 fn a_new_link_does_not_clear_a_failed_relay() {
     let mut stage = with_black_hole();
@@ -114,6 +120,7 @@ fn a_new_link_does_not_clear_a_failed_relay() {
 }
 
 /// RNG-29.
+// Covers: RNG-29
 #[test]
 fn a_failed_leaf_is_replaced() {
     let mut stage = Stage::new(computer());
@@ -143,6 +150,7 @@ fn survives(from: [Who; 2], copies: Who, attempt: u8, proven: bool) -> bool {
 }
 
 /// RNG-30.
+// Covers: RNG-30
 #[test]
 fn a_relay_that_passes_probes_but_drops_messages_fails() {
     assert!(survives([-1, -60], 4, 1, true));
@@ -150,6 +158,7 @@ fn a_relay_that_passes_probes_but_drops_messages_fails() {
 }
 
 /// RNG-30.
+// Covers: RNG-30
 #[test]
 fn an_absent_recipient_harms_no_relay() {
     assert!(survives([-1, -60], 10, 1, false));
@@ -157,6 +166,7 @@ fn an_absent_recipient_harms_no_relay() {
 }
 
 /// RNG-20, RNG-31.
+// Covers: RNG-20, RNG-31
 #[test]
 fn a_silent_link_is_pinged_bypassed_and_closed() {
     let mut stage = Stage::ring();
@@ -172,6 +182,7 @@ fn a_silent_link_is_pinged_bypassed_and_closed() {
 }
 
 /// RNG-31.
+// Covers: RNG-31
 #[test]
 fn any_answer_ends_the_silence() {
     let mut stage = Stage::ring();
@@ -182,6 +193,7 @@ fn any_answer_ends_the_silence() {
 }
 
 /// RNG-31.
+// Covers: RNG-31
 #[test]
 fn slow_and_blocked_links_are_left_to_their_transport() {
     let mut stage = Stage::new(computer());
@@ -197,12 +209,14 @@ fn slow_and_blocked_links_are_left_to_their_transport() {
 }
 
 /// RNG-30.
+// Covers: RNG-30
 #[test]
 fn one_neighbour_alone_cannot_make_another_fail() {
     assert!(survives([CLIENT; 2], 10, 1, true));
 }
 
 /// RNG-31.
+// Covers: RNG-31
 #[test]
 fn a_node_that_routes_may_ping_every_second() {
     let mut stage = Stage::ring();

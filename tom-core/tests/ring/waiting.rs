@@ -44,6 +44,7 @@ fn refused() -> Stage {
 }
 
 /// RNG-33, RNG-34, RNG-35.
+// Covers: RNG-32, RNG-33, RNG-34, RNG-35
 #[test]
 fn a_node_that_finds_no_room_says_so_and_dials_once_in_ten_minutes() {
     let mut stage = refused();
@@ -54,6 +55,7 @@ fn a_node_that_finds_no_room_says_so_and_dials_once_in_ten_minutes() {
 }
 
 /// RNG-33.
+// Covers: RNG-32, RNG-33, RNG-34, RNG-35
 #[test]
 fn a_node_that_waits_sends_through_its_nearest_member() {
     let mut stage = refused();
@@ -64,6 +66,7 @@ fn a_node_that_waits_sends_through_its_nearest_member() {
 }
 
 /// RNG-34.
+// Covers: RNG-32, RNG-33, RNG-34, RNG-35
 #[test]
 fn a_node_that_waits_soon_finds_room_that_has_become_free_and_a_new_member() {
     for with_room in [NEAREST, -9] {
@@ -76,6 +79,7 @@ fn a_node_that_waits_soon_finds_room_that_has_become_free_and_a_new_member() {
 }
 
 /// RNG-34.
+// Covers: RNG-32, RNG-33, RNG-34, RNG-35
 #[test]
 fn a_node_comes_back_ever_more_slowly_to_a_member_that_closes_its_link() {
     let mut stage = refused();

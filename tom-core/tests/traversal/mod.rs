@@ -279,6 +279,7 @@ fn checks_that_the_driver_does_not_drain_meet_backpressure() {
 }
 
 /// NAT-4, NAT-31.
+// Covers: NAT-31
 #[test]
 fn an_address_from_before_a_redial_is_not_offered() {
     let mut village = Village::stable_homes();
@@ -297,6 +298,7 @@ fn an_address_from_before_a_redial_is_not_offered() {
 }
 
 /// NAT-32.
+// Covers: NAT-32
 #[test]
 fn a_link_on_an_extra_socket_says_nothing_about_the_nat() {
     let mut village = Village::stable_homes();

@@ -71,6 +71,7 @@ fn without_relaying_a_message_waits_for_the_punched_link() {
 }
 
 /// NAT-30.
+// Covers: NAT-30
 #[test]
 fn many_interfaces_do_not_push_the_outside_address_out_of_the_peer_record() {
     let mut village = Village::homes(open(), open());
@@ -92,6 +93,7 @@ fn many_interfaces_do_not_push_the_outside_address_out_of_the_peer_record() {
 }
 
 /// NAT-33.
+// Covers: NAT-33
 #[test]
 fn the_standby_carries_the_second_copy_from_either_end() {
     for (from, to) in [(A, B), (B, A)] {

@@ -109,6 +109,7 @@ fn a_second_try_swaps_roles_and_further_ones_back_off() {
 }
 
 /// NAT-9.
+// Covers: NAT-9
 #[test]
 fn a_full_table_of_punches_falls_back_to_dials_and_recovers() {
     let mut village = Village::new(1);
@@ -139,6 +140,7 @@ fn a_full_table_of_punches_falls_back_to_dials_and_recovers() {
 }
 
 /// NAT-34, NAT-35.
+// Covers: NAT-34, NAT-35
 #[test]
 fn a_lost_resp_is_replaced_once() {
     for (mut losses, start) in [(0, Some(50)), (1, Some(170)), (99, None)] {

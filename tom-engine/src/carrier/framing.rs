@@ -206,6 +206,7 @@ mod tests {
     }
 
     /// The examples in carriers, "Cells".
+    // Covers: CAR-2, CAR-3
     #[test]
     fn the_examples_of_the_specification_are_written() {
         let cell = b"\x01\x00abcdefg";

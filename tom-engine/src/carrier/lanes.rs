@@ -178,6 +178,7 @@ mod tests {
 
     use super::*;
 
+    // Covers: CAR-11, CAR-12
     #[test]
     fn pieces_behind_a_gap_fill_only_their_room_and_the_gap_is_still_taken() {
         let mut lane = ReceiveLane::default();

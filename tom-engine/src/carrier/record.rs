@@ -133,6 +133,7 @@ mod tests {
     use super::*;
 
     /// The examples in carriers, "Records".
+    // Covers: CAR-9
     #[test]
     fn the_examples_of_the_specification_are_read_and_written() {
         let piece = Record::Piece {

@@ -95,6 +95,7 @@ mod tests {
     use super::*;
     use crate::testing::key;
 
+    // Covers: SRV-15
     #[test]
     fn a_flood_takes_neither_the_older_half_nor_a_newcomers_turn() {
         let (mut keeper, now, until) = (Keeper::default(), Instant::ZERO, Instant::from_millis(1));

@@ -188,6 +188,7 @@ mod tests {
         assert!(peers.iter().all(|peer| peer.address != key(0)));
     }
 
+    // Covers: INV-5
     #[test]
     fn a_host_name_outlasts_any_number_of_addresses() {
         let mut contacts = Contacts::default();

@@ -239,6 +239,7 @@ mod tests {
         (client, server)
     }
 
+    // Covers: NLK-36
     #[test]
     fn a_connection_belongs_to_one_pair_of_keys() {
         assert!(exchange(START, &mut link(1, Some(3)), &mut link(2, None)).is_err());

@@ -46,6 +46,7 @@ fn run(first: MessageId, restarts: &[bool]) -> Vec<MessageId> {
     ids
 }
 
+// Covers: ORD-1, ORD-3
 #[test]
 fn an_id_is_the_one_before_it_plus_one_and_wraps_around() {
     let ids = run(MessageId([0xFF; 16]), &[false, false]);

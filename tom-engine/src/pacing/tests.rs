@@ -25,6 +25,7 @@ fn offer(pacing: &mut Pacing, secs: u64, from: &PublicKey, most: usize) -> usize
     taken
 }
 
+// Covers: PAC-1
 #[test]
 fn a_flood_slows_to_a_trickle_and_its_debt_fades() {
     let (mut pacing, flooder) = (Pacing::new(true, at(0)), key(0));
@@ -42,6 +43,7 @@ fn a_flood_slows_to_a_trickle_and_its_debt_fades() {
     assert_eq!(flood(6 * DAY_SECS..6 * DAY_SECS + 1), at_once);
 }
 
+// Covers: PAC-3, PAC-4
 #[test]
 fn one_message_a_minute_always_passes() {
     let (mut pacing, sensor) = (Pacing::new(true, at(0)), key(0));
@@ -50,6 +52,7 @@ fn one_message_a_minute_always_passes() {
     }
 }
 
+// Covers: PAC-2
 #[test]
 fn a_taken_message_lets_16_in_for_a_minute() {
     let (mut pacing, flooder) = (Pacing::new(true, at(0)), key(0));
@@ -62,6 +65,7 @@ fn a_taken_message_lets_16_in_for_a_minute() {
     assert_eq!(offer(&mut pacing, 60, &flooder, usize::MAX), 0);
 }
 
+// Covers: PAC-3, PAC-4
 #[test]
 fn new_keys_get_ever_less_and_flush_no_debt_and_a_newcomer_still_gets_in() {
     let mut pacing = Pacing::new(true, at(0));

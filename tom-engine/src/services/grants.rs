@@ -344,6 +344,7 @@ mod tests {
         grants.revoked.len() - before
     }
 
+    // Covers: SRV-10
     #[test]
     fn a_revocation_without_room_revokes_more() {
         let (mut grants, now) = (Grants::default(), UnixTime::from_secs(0));
@@ -366,6 +367,7 @@ mod tests {
         assert_eq!(grants.revoked.len(), MAX_REVOKED + 1);
     }
 
+    // Covers: SRV-10
     #[test]
     fn an_owner_that_fills_its_share_of_revocations_voids_only_its_own_grants() {
         let (mut grants, now) = (Grants::default(), UnixTime::from_secs(0));

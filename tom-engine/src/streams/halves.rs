@@ -244,6 +244,7 @@ mod tests {
     use super::*;
 
     proptest! {
+        // Covers: STR-12
         #[test]
         fn segments_in_any_order_and_overlap_give_each_byte_once(cuts in prop::collection::vec((0..3_000_usize, 0..400_usize, 0..500_usize), 0..40)) {
             let all: Vec<u8> = (0..3_000_u32).map(|at| (at % 251) as u8).collect();
@@ -258,6 +259,7 @@ mod tests {
         }
     }
 
+    // Covers: STR-12
     #[test]
     fn bytes_beyond_the_credit_or_the_end_and_too_many_gaps_are_violations() {
         assert!(

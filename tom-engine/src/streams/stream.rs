@@ -543,6 +543,7 @@ pub(super) fn takes_long(cx: &mut dyn Context, peer: &PublicKey) -> bool {
 mod tests {
     use super::*;
 
+    // Covers: STR-15
     #[test]
     fn a_long_segment_is_recalled_and_cut_again_once_its_link_is_gone() {
         let mut stream = Stream::new(

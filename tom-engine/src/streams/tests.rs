@@ -164,6 +164,7 @@ fn a_caller_that_is_refused_learns_that_nothing_has_run() {
     assert!(provider.streams.is_idle());
 }
 
+// Covers: STR-18
 #[test]
 fn backlogged_streams_take_turns_within_the_window_and_a_sparse_one_goes_first() {
     let mut end = End::new(1);
@@ -181,6 +182,7 @@ fn backlogged_streams_take_turns_within_the_window_and_a_sparse_one_goes_first()
     assert_eq!(end.round(), [3]);
 }
 
+// Covers: STR-18
 #[test]
 fn sparse_streams_pass_neither_the_window_nor_a_backlogged_stream_without_bound() {
     let mut end = End::new(1);
@@ -214,6 +216,7 @@ fn a_reader_that_keeps_up_gets_the_widest_window_of_a_computer() {
     assert_eq!(end.download(id, 7), 8 << 20);
 }
 
+// Covers: STR-20
 #[test]
 fn idle_streams_hold_no_credit_and_memory_stays_bounded_if_they_all_wake() {
     let mut end = End::new(1);

@@ -258,6 +258,7 @@ mod tests {
     use super::*;
     use crate::testing::{key, rng};
 
+    // Covers: STR-3, STR-4, STR-5, STR-6
     #[test]
     fn each_number_is_new_at_most_once() {
         let (mut tokens, now, caller) = (Tokens::new(rng(), Instant::ZERO), Instant::ZERO, key(1));
@@ -272,6 +273,7 @@ mod tests {
         );
     }
 
+    // Covers: STR-17
     #[test]
     fn a_caller_that_is_put_back_to_a_snapshot_repeats_no_stream_number() {
         let (mut provider, now) = (Tokens::new(rng(), Instant::ZERO), Instant::ZERO);

@@ -56,6 +56,7 @@ fn assert_ben_reads_it(net: &mut Net) {
     net.run_until(120, |net| net.hosts[&BEN].received == [NOTE]);
 }
 
+// Covers: CON-26, CON-27, CON-28, DRV-45, DRV-47
 #[test]
 fn a_recipient_with_a_fast_clock_keeps_its_prekeys() {
     let mut net = with_held_mail();
@@ -103,6 +104,7 @@ fn a_program_that_stores_only_the_cores_records_keeps_its_mail_under_a_fast_cloc
     assert_ben_reads_it(&mut net);
 }
 
+// Covers: CON-26, CON-27, CON-28, DRV-45, DRV-47
 #[test]
 fn a_sender_with_a_fast_clock_keeps_its_messages_and_their_expiry() {
     for ahead in [14 * HOUR, 3 * DAY] {
@@ -142,6 +144,7 @@ fn write_alone(net: &mut Net, error_s: i64) {
     net.stop(ANN);
 }
 
+// Covers: CON-26, CON-27, CON-28, DRV-45, DRV-47
 #[test]
 fn a_message_that_a_wrong_clock_has_dated_arrives_in_a_later_run() {
     for error_s in [-3 * 86_400, -25 * 3_600, 3_600, 3 * 86_400] {
@@ -263,6 +266,7 @@ fn mail_that_has_expired_goes_when_a_neighbour_confirms_the_time() {
     assert!(net.host(BEN).received.is_empty());
 }
 
+// Covers: CON-26, CON-27, CON-28, DRV-45, DRV-47
 #[test]
 fn a_node_that_meets_nobody_deletes_mail_within_a_day() {
     for keeps_running in [true, false] {

@@ -278,6 +278,7 @@ impl Ledger {
 }
 
 /// DLV-15, DLV-20, DLV-34.
+// Covers: DRV-48
 #[test]
 fn through_200_power_cuts_every_proven_message_is_handled_or_stored() {
     let (mut net, mut ledger) = (pair(), Ledger::default());

@@ -113,6 +113,7 @@ fn await_true_confirmation(net: &mut Net, id: MessageId) {
     panic!("{} have not confirmed", recalling_at(net, id));
 }
 
+// Covers: CUS-24
 #[test]
 fn the_mail_of_every_kind_of_node_outlasts_its_turn() {
     let without_store = |setup: Setup| setup.with_store(false);
@@ -127,6 +128,7 @@ fn the_mail_of_every_kind_of_node_outlasts_its_turn() {
     }
 }
 
+// Covers: CUS-24
 #[test]
 fn a_closed_node_links_only_to_its_peer() {
     let mut net = town(12, closed(), Setup::durable());
@@ -169,6 +171,7 @@ fn among_closed_nodes_a_message_is_reported_as_not_kept_and_stored_once() {
     );
 }
 
+// Covers: DEV-23
 #[test]
 fn holders_keep_all_messages_for_a_leaf_with_short_envelopes() {
     let mut ben = no_member();
@@ -180,6 +183,7 @@ fn holders_keep_all_messages_for_a_leaf_with_short_envelopes() {
     assert_in_order(net.host(BEN), 3);
 }
 
+// Covers: CUS-25, CUS-26
 #[test]
 fn a_recall_is_called_complete_only_when_no_holder_is_left() {
     let kinds = [Setup::durable as fn() -> Setup, closed, leaf];
@@ -202,6 +206,7 @@ fn a_recall_is_called_complete_only_when_no_holder_is_left() {
     }
 }
 
+// Covers: CUS-25, CUS-26
 #[test]
 fn any_holder_that_is_off_keeps_a_recall_open_until_it_is_back() {
     for turn in 0..4 {
@@ -221,6 +226,7 @@ fn any_holder_that_is_off_keeps_a_recall_open_until_it_is_back() {
 }
 
 /// RET-5.
+// Covers: RET-5
 #[test]
 fn a_retirement_counts_the_holder_that_may_still_hand_mail_to_the_thief() {
     let mut net = town(1, Setup::durable(), Setup::durable());
@@ -293,6 +299,7 @@ fn a_sender_of_any_kind_fetches_its_proof_in_a_short_visit() {
     }
 }
 
+// Covers: CUS-25, CUS-26
 #[test]
 fn a_recall_stays_open_if_the_store_does_not_say_who_holds_the_message() {
     let mut net = town(3, Setup::durable(), Setup::durable());
@@ -334,6 +341,7 @@ fn recall_after_a_loss(lose: impl Fn(&mut Disk), pause_s: u64) {
     assert!(recalling_at(&mut net, id) > 0);
 }
 
+// Covers: CUS-25, CUS-26
 #[test]
 fn a_holder_that_has_lost_its_disk_does_not_confirm_for_its_replicas() {
     recall_after_a_loss(Disk::clear, 0);
@@ -368,6 +376,7 @@ fn mail_for_more_recipients_than_a_holder_has_lists_leaves_room_for_its_own() {
     assert_eq!(recalling_at(&mut net, id), 0);
 }
 
+// Covers: DRV-43
 #[test]
 fn a_run_with_smaller_tables_recalls_nothing_and_erases_nothing() {
     let mut net = town(1, Setup::durable(), Setup::durable());
@@ -388,6 +397,7 @@ fn a_run_with_smaller_tables_recalls_nothing_and_erases_nothing() {
     assert_eq!(net.host(BEN).received.len(), 300);
 }
 
+// Covers: LET-8
 #[test]
 fn a_run_without_hybrid_encryption_leaves_mail_with_its_holders() {
     let mut net = town(1, Setup::durable(), Setup::durable());
@@ -399,6 +409,7 @@ fn a_run_without_hybrid_encryption_leaves_mail_with_its_holders() {
     assert_in_order(net.host(BEN), 1);
 }
 
+// Covers: PRE-14
 #[test]
 fn mail_for_a_node_that_has_given_up_its_store_is_readable() {
     let mut classical = Setup::durable();
@@ -446,6 +457,7 @@ fn a_closed_node_heals_after_a_move_without_meeting_its_friend() {
     panic!("he reads nothing");
 }
 
+// Covers: DRV-46
 #[test]
 fn a_node_says_what_its_kind_gives_up() {
     let mut net = Net::new();

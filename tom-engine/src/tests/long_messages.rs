@@ -26,6 +26,7 @@ fn payload(number: usize) -> Vec<u8> {
     (0..LONG).map(|at| (at / 7 + number) as u8).collect()
 }
 
+// Covers: NLK-45
 #[test]
 fn the_longest_message_crosses_a_relay() {
     let mut net = line([true; 3]);
@@ -38,6 +39,7 @@ fn the_longest_message_crosses_a_relay() {
     );
 }
 
+// Covers: NLK-46
 #[test]
 fn only_the_lost_fragments_are_sent_again() {
     let mut net = line([true; 3]);
@@ -54,6 +56,7 @@ fn only_the_lost_fragments_are_sent_again() {
     assert!(net.bytes_sent < 20 * LONG * 3 / 2, "{}", net.bytes_sent);
 }
 
+// Covers: NLK-47
 #[test]
 fn a_burst_waits_for_the_receiver_and_arrives_whole() {
     let mut net = line([true; 3]);
@@ -66,6 +69,7 @@ fn a_burst_waits_for_the_receiver_and_arrives_whole() {
     assert_eq!(net.host(2).received.len(), 12);
 }
 
+// Covers: NLK-43
 #[test]
 fn a_neighbour_without_the_feature_is_sent_no_fragment() {
     let mut net = line([true, true, false]);
@@ -82,6 +86,7 @@ fn a_neighbour_without_the_feature_is_sent_no_fragment() {
     );
 }
 
+// Covers: NLK-48
 #[test]
 fn a_link_that_is_closed_ends_at_once_on_both_sides() {
     let mut net = line([true; 3]);
@@ -157,6 +162,7 @@ fn only_a_traced_message_tells_its_recipient_of_the_relay() {
     assert_eq!(relays[0].relay.0, key(2).handle().0[..4]);
 }
 
+// Covers: NLK-49
 #[test]
 fn a_link_whose_path_has_a_short_queue_sends_shorter_bursts() {
     let mut net = line([true; 3]);
@@ -170,6 +176,7 @@ fn a_link_whose_path_has_a_short_queue_sends_shorter_bursts() {
 }
 
 /// In a closed network, where the core sends its HELLO only once. Spec NLK-50.
+// Covers: NLK-50
 #[test]
 fn a_link_that_has_lost_a_hello_still_carries_long_messages() {
     let mut net = Net::new();

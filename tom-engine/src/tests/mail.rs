@@ -62,17 +62,20 @@ fn a_thousand_messages_outlive_their_sender_among_six_nodes() {
     outlives_its_sender(6, 1_000, 100, 0);
 }
 
+// Covers: FLW-20, FLW-21, FLW-22
 #[test]
 fn a_thousand_messages_outlive_their_sender_among_twenty_nodes_that_lose_packets() {
     outlives_its_sender(20, 1_000, 100, 1);
 }
 
+// Covers: FLW-20, FLW-21, FLW-22
 #[test]
 fn eight_megabytes_outlive_their_sender() {
     outlives_its_sender(6, 134, 60_000, 0);
 }
 
 /// CUS-27. A computer learns from a relay that the recipient is away, and a phone does not wait for that.
+// Covers: CUS-27
 #[test]
 fn mail_outlives_a_sender_that_sleeps_before_the_usual_wait_is_over() {
     for (service, awake_s) in [(2, 2), (3, 4)] {
@@ -96,6 +99,7 @@ fn mail_outlives_a_sender_that_sleeps_before_the_usual_wait_is_over() {
     }
 }
 
+// Covers: FLW-27
 #[test]
 fn the_sender_is_told_what_nobody_holds() {
     let mut net = without_one(6);

@@ -62,6 +62,7 @@ fn read_a_thousand_a_second(mut net: Net, loss_percent: u64, count: usize) -> Sp
     longest
 }
 
+// Covers: ORD-7, ORD-8
 #[test]
 fn a_slow_reader_gets_all_in_order_and_never_waits_a_second_whatever_is_lost() {
     let count = std::env::var("TOM_MESSAGES").map_or(3_000, |count| count.parse().unwrap());
@@ -82,6 +83,7 @@ fn a_full_store_that_refuses_messages_leaves_them_in_order() {
     assert!(longest < Span::from_secs(5), "{longest:?}");
 }
 
+// Covers: ORD-1, ORD-3
 #[test]
 fn a_message_waits_for_the_one_that_was_lost_before_it() {
     let mut net = line(true);
@@ -94,6 +96,7 @@ fn a_message_waits_for_the_one_that_was_lost_before_it() {
     assert_in_order(net.host(3), 3);
 }
 
+// Covers: ORD-4, ORD-5, ORD-6
 #[test]
 fn a_gap_holds_others_back_for_five_seconds() {
     let mut net = line(true);
@@ -106,6 +109,7 @@ fn a_gap_holds_others_back_for_five_seconds() {
     assert_in_order(net.host(3), 2);
 }
 
+// Covers: ORD-4, ORD-5, ORD-6
 #[test]
 fn what_comes_after_the_wait_is_marked_as_late() {
     let mut net = line(true);
@@ -145,6 +149,7 @@ fn the_order_outlasts_restarts_of_both_ends() {
     assert_in_order(net.host(3), 30);
 }
 
+// Covers: ORD-2
 #[test]
 fn a_message_after_a_restart_gets_no_id_that_a_forgotten_one_has_had() {
     let mut net = line(true);
@@ -161,6 +166,7 @@ fn a_message_after_a_restart_gets_no_id_that_a_forgotten_one_has_had() {
     }
 }
 
+// Covers: ORD-4, ORD-5, ORD-6
 #[test]
 fn a_message_that_follows_none_ends_the_wait() {
     let mut net = line(true);
@@ -189,6 +195,7 @@ fn time_to_read(net: &mut Net, count: usize, start: impl Fn(&mut Net)) -> Span {
 }
 
 /// ORD-9, ORD-11.
+// Covers: ORD-9, ORD-10, ORD-11
 #[test]
 fn held_mail_from_many_runs_comes_in_order_and_without_a_wait() {
     let mut net = restarts::row(3);
@@ -249,6 +256,7 @@ fn nobody_waits_for_a_last_message_that_was_recalled() {
 }
 
 /// ORD-11.
+// Covers: ORD-9, ORD-10, ORD-11
 #[test]
 fn a_skip_does_not_hide_a_missing_message() {
     let mut net = line(true);
@@ -306,6 +314,7 @@ fn a_message_follows_those_that_its_run_had_no_room_for() {
 }
 
 /// ORD-10.
+// Covers: ORD-9, ORD-10, ORD-11
 #[test]
 fn unread_messages_of_many_runs_keep_their_order_across_a_restart() {
     let mut net = line(true);

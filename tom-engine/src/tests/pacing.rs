@@ -46,6 +46,7 @@ fn proven(net: &mut Net, number: u8) -> usize {
     net.host(number).engine.status().counters.delivered as usize
 }
 
+// Covers: PAC-5, PAC-7, PAC-8
 #[test]
 fn an_unread_flood_goes_on_slowly_beside_a_friend_and_both_ends_see_it() {
     let mut net = flooded();
@@ -64,6 +65,7 @@ fn an_unread_flood_goes_on_slowly_beside_a_friend_and_both_ends_see_it() {
     assert_eq!(net.host(FRIEND).engine.status().slowed_by, []);
 }
 
+// Covers: PAC-2
 #[test]
 fn a_program_that_takes_its_messages_slows_nobody_unless_it_asks() {
     let mut net = three_nodes();
@@ -74,6 +76,7 @@ fn a_program_that_takes_its_messages_slows_nobody_unless_it_asks() {
     assert!((340..380).contains(&(proven(&mut net, FLOODER) - FLOOD)));
 }
 
+// Covers: PAC-9
 #[test]
 fn a_program_that_starts_late_gets_all_at_once_and_in_order() {
     let mut net = flooded();
@@ -84,6 +87,7 @@ fn a_program_that_starts_late_gets_all_at_once_and_in_order() {
     assert_in_order(net.host(ANN), FLOOD);
 }
 
+// Covers: PAC-6
 #[test]
 fn an_answer_a_name_or_the_switch_ends_the_pause() {
     let remedies: [fn(&mut Net); 3] = [
@@ -107,6 +111,7 @@ fn an_answer_a_name_or_the_switch_ends_the_pause() {
     }
 }
 
+// Covers: PAC-1
 #[test]
 fn unread_messages_still_count_after_a_restart() {
     let mut net = flooded();
@@ -139,6 +144,7 @@ fn messages_on_a_named_port_are_not_slowed_and_buy_nothing() {
     );
 }
 
+// Covers: PRT-17
 #[test]
 fn the_port_that_discards_proves_a_message_and_hands_it_to_nobody() {
     let mut net = three_nodes();
@@ -160,6 +166,7 @@ fn the_port_that_discards_proves_a_message_and_hands_it_to_nobody() {
     assert!(net.host(ANN).received.is_empty());
 }
 
+// Covers: PAC-6
 #[test]
 fn a_sender_that_was_blocked_in_its_pause_gets_no_notice() {
     let mut net = flooded();
@@ -170,6 +177,7 @@ fn a_sender_that_was_blocked_in_its_pause_gets_no_notice() {
     assert!(net.host(ANN).disk.keys().all(|key| key.0[0] != outbox));
 }
 
+// Covers: FLW-36
 #[test]
 fn a_holder_goes_on_with_a_flood_and_repeats_each_envelope_seldom() {
     let mut net = three_nodes();
@@ -189,6 +197,7 @@ fn a_holder_goes_on_with_a_flood_and_repeats_each_envelope_seldom() {
 }
 
 /// PAC-10.
+// Covers: PAC-10
 #[test]
 fn a_stranger_that_writes_once_a_minute_is_never_slowed() {
     const MINUTES: usize = 1_200;

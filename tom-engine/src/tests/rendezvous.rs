@@ -182,6 +182,7 @@ impl Homes {
     }
 }
 
+// Covers: RDV-3, RDV-7
 #[test]
 fn months_after_one_invite_they_meet_again_although_only_the_joiner_has_written() {
     let mut homes = Homes::linked();
@@ -192,6 +193,7 @@ fn months_after_one_invite_they_meet_again_although_only_the_joiner_has_written(
     homes.assert_delivers(2, 1);
 }
 
+// Covers: RDV-4, RDV-5
 #[test]
 fn an_invite_outlasts_restarts_of_both_ends_for_a_week_and_no_longer() {
     for (days, works) in [(6, true), (8, false)] {
@@ -224,6 +226,7 @@ fn many_people_use_an_old_invite_at_once() {
     }
 }
 
+// Covers: RDV-18
 #[test]
 fn many_keys_with_one_invite_displace_no_earlier_invitee() {
     let mut homes = Homes::new();
@@ -291,6 +294,7 @@ fn the_members_of_a_small_group_meet_without_the_friend_who_has_invited_them() {
     assert!(homes.net.is_linked(2, 3));
 }
 
+// Covers: RDV-1
 #[test]
 fn without_the_users_choice_the_board_is_left_alone() {
     let mut homes = Homes::new();
@@ -316,6 +320,7 @@ fn an_invite_of_a_home_is_of_no_use_from_another_network_without_the_board() {
     assert!(is_near([192, 168, 1, 7]) && !is_near([192, 168, 2, 7]));
 }
 
+// Covers: RDV-6
 #[test]
 fn somebody_who_is_blocked_finds_no_card_even_with_the_invite() {
     let mut homes = Homes::linked();
@@ -333,6 +338,7 @@ fn somebody_who_is_blocked_finds_no_card_even_with_the_invite() {
     assert!(!homes.net.is_linked(2, 1));
 }
 
+// Covers: RDV-4, RDV-5
 #[test]
 fn a_node_that_takes_only_contacts_ignores_a_strangers_knock() {
     let mut homes = Homes::invited();
@@ -355,6 +361,7 @@ fn public_nodes_meet_by_the_address_alone() {
     homes.assert_delivers(2, 1);
 }
 
+// Covers: RDV-13
 #[test]
 fn a_message_says_whether_it_waits_for_the_dht_its_recipient_or_a_relay() {
     let mut homes = Homes::invited();
@@ -377,6 +384,7 @@ fn a_message_says_whether_it_waits_for_the_dht_its_recipient_or_a_relay() {
     assert_eq!(homes.net.host(1).received, [b"hi"]);
 }
 
+// Covers: RDV-9, RDV-12
 #[test]
 fn an_old_card_brings_few_checks_and_false_records_cost_only_time() {
     let mut homes = Homes::linked();
@@ -392,6 +400,7 @@ fn an_old_card_brings_few_checks_and_false_records_cost_only_time() {
     homes.assert_delivers(2, 1);
 }
 
+// Covers: RDV-9, RDV-12
 #[test]
 fn a_peer_that_keeps_moving_draws_no_more_checks_than_the_budgets_allow() {
     let mut homes = Homes::linked();
@@ -413,6 +422,7 @@ fn a_peer_that_keeps_moving_draws_no_more_checks_than_the_budgets_allow() {
     assert!((1_000..5_120 + 10 * 2_000).contains(&checks), "{checks}");
 }
 
+// Covers: RDV-3, RDV-7
 #[test]
 fn more_absent_friends_than_can_be_sought_share_one_pace_and_the_latest_is_found() {
     let mut homes = Homes::linked();

@@ -49,6 +49,7 @@ fn deposit(net: &mut Net, number: u8) -> bool {
 }
 
 /// OVL-43.
+// Covers: OVL-43
 #[test]
 fn a_restart_keeps_a_member_in_the_ring_and_another_node_out_of_it() {
     let mut net = row(2);
@@ -60,6 +61,7 @@ fn a_restart_keeps_a_member_in_the_ring_and_another_node_out_of_it() {
 }
 
 /// CUS-19, HYB-24.
+// Covers: CUS-19
 #[test]
 fn mail_that_is_deposited_just_before_a_stop_arrives() {
     let mut net = row(3);
@@ -72,6 +74,7 @@ fn mail_that_is_deposited_just_before_a_stop_arrives() {
 }
 
 /// CUS-19.
+// Covers: CUS-19
 #[test]
 fn a_deposit_says_that_no_holder_has_answered() {
     let mut net = row(2);
@@ -82,6 +85,7 @@ fn a_deposit_says_that_no_holder_has_answered() {
 }
 
 /// HYB-24.
+// Covers: HYB-24
 #[test]
 fn a_blocked_peer_is_not_asked_for_a_key() {
     let mut net = row(3);

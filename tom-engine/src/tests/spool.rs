@@ -45,6 +45,7 @@ fn spooled(net: &mut Net, number: u8) -> usize {
         .count()
 }
 
+// Covers: FLW-23
 #[test]
 fn a_backlog_for_somebody_who_is_off_waits_in_the_store_and_outlasts_a_restart() {
     let mut net = nodes(&[1]);
@@ -82,6 +83,7 @@ fn the_end_of_each_message_from_before_a_restart_can_be_asked_for() {
     }
 }
 
+// Covers: FLW-24, FLW-26
 #[test]
 fn a_full_store_names_whose_it_is_and_leaves_room_for_others() {
     let mut net = nodes(&[1]);
@@ -107,6 +109,7 @@ fn a_full_store_names_whose_it_is_and_leaves_room_for_others() {
     assert!(net.offer((1, 3), 0..1_000, 100) >= LIMIT / 32);
 }
 
+// Covers: FLW-23
 #[test]
 fn a_message_in_the_store_expires_or_is_recalled_like_any_other() {
     let mut net = nodes(&[1]);
@@ -134,6 +137,7 @@ fn a_message_in_the_store_expires_or_is_recalled_like_any_other() {
     assert_eq!(spooled(&mut net, 1), 1);
 }
 
+// Covers: FLW-25
 #[test]
 fn unread_mail_waits_in_the_store_and_then_slows_its_sender() {
     let mut net = nodes(&[1, 2, 3]);
@@ -186,6 +190,7 @@ fn a_message_counts_as_unread_while_it_is_read_back() {
     assert_eq!(host.received.len() + host.engine.unread_in_store(), count);
 }
 
+// Covers: FLW-30
 #[test]
 fn a_backlog_goes_in_a_session_although_its_recipient_returns_with_a_message_of_its_own() {
     // The lower key decides between crossed handshakes.

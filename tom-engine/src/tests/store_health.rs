@@ -102,6 +102,7 @@ fn a_store_that_works_is_no_news() {
     assert_eq!((node.told, node.successes), (vec![], 1));
 }
 
+// Covers: DRV-39
 #[test]
 fn a_failing_store_is_told_once_and_so_is_its_recovery() {
     let all_fail: Answer = |version, _| Some((version, false));
@@ -117,6 +118,7 @@ fn a_failing_store_is_told_once_and_so_is_its_recovery() {
     }
 }
 
+// Covers: DRV-39
 #[test]
 fn a_store_that_does_not_answer_is_told_after_half_a_minute() {
     let mut node = Node::new();
@@ -129,6 +131,7 @@ fn a_store_that_does_not_answer_is_told_after_half_a_minute() {
 }
 
 /// DRV-34.
+// Covers: DRV-34
 #[test]
 fn a_request_waits_half_a_minute_for_the_disk_and_then_fails() {
     let silent: Answer = |_, _| None;

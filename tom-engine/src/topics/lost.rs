@@ -57,6 +57,7 @@ mod tests {
     use super::*;
     use crate::testing::key;
 
+    // Covers: SRV-25, TOP-10, TOP-11
     #[test]
     fn the_latest_twelve_lost_peers_are_asked_in_turn_for_an_hour() {
         let mut lost = Lost::new(Instant::ZERO);

@@ -41,6 +41,7 @@ mod tests {
     use super::*;
     use crate::testing::key;
 
+    // Covers: TOP-12, TOP-13
     #[test]
     fn the_latest_askers_get_a_place_at_their_second_try_and_one_in_a_second() {
         let mut refused = Refused::default();

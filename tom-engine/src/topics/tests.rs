@@ -214,6 +214,7 @@ fn frames(count: u8) -> Vec<Vec<u8>> {
 }
 
 /// TOP-14, TOP-15.
+// Covers: TOP-14, TOP-15, TOP-16
 #[test]
 fn publications_that_come_shuffled_are_read_in_order() {
     let (mut reader, _) = two_peers();
@@ -226,6 +227,7 @@ fn publications_that_come_shuffled_are_read_in_order() {
 }
 
 /// TOP-15, TOP-16.
+// Covers: TOP-14, TOP-15, TOP-16
 #[test]
 fn a_gap_is_given_up_and_counted_and_what_fills_it_later_is_marked() {
     let (mut reader, _) = two_peers();
@@ -255,6 +257,7 @@ fn a_replay_that_lacks_the_start_comes_first_and_is_no_loss() {
 }
 
 /// TOP-15.
+// Covers: TOP-14, TOP-15, TOP-16
 #[test]
 fn nothing_of_a_publishers_earlier_run_follows_its_new_one_without_a_mark() {
     let (mut reader, _) = two_peers();
@@ -277,6 +280,7 @@ fn nothing_of_a_publishers_earlier_run_follows_its_new_one_without_a_mark() {
 }
 
 /// TOP-9, TOP-16.
+// Covers: TOP-9
 #[test]
 fn a_flood_evicts_only_its_own_which_are_counted_and_never_come_again() {
     let (mut reader, _) = two_peers();
@@ -314,6 +318,7 @@ fn what_has_expired_unread_is_a_loss_only_to_those_who_had_subscribed() {
 }
 
 /// TOP-9, TOP-16.
+// Covers: TOP-9
 #[test]
 fn a_peer_has_a_share_of_the_publishers_and_a_refusal_is_counted_once() {
     let (mut reader, _) = two_peers();
@@ -394,6 +399,7 @@ const fn numbered(count: u32) -> [u8; 8] {
 }
 
 /// TOP-17.
+// Covers: TOP-17
 #[test]
 fn after_a_restart_a_reader_skips_what_it_has_had_and_is_told_what_no_replay_has() {
     let (frames, mut reading) = (frames(12), Reading::default());
@@ -408,6 +414,7 @@ fn after_a_restart_a_reader_skips_what_it_has_had_and_is_told_what_no_replay_has
 }
 
 /// TOP-17.
+// Covers: TOP-17
 #[test]
 fn after_a_restart_another_run_is_late_unless_it_is_newer() {
     let other_run = |count| crate::wire::topic::Number { run: [2; 3], count }.to_nonce();
@@ -426,6 +433,7 @@ fn a_publication_without_a_number_is_not_taken() {
 }
 
 /// TOP-17.
+// Covers: TOP-17
 #[test]
 fn a_full_cursor_marks_the_repeats_of_the_publishers_that_it_has_dropped() {
     let first_of = |publisher| frame_of(publisher, numbered(0), (publisher > 1).into(), 0);

@@ -113,12 +113,14 @@ mod tests {
         Statement::sign(&SoftKeys::from_seed([1; 32]))
     }
 
+    // Covers: RET-2
     #[test]
     fn the_text_is_that_of_the_specification() {
         let chapter = include_str!("../../../spec/src/retirement.md");
         assert!(chapter.contains(&statement().to_text()));
     }
 
+    // Covers: RET-1
     #[test]
     fn a_statement_with_any_bad_bit_or_another_length_is_refused() {
         let good = statement().to_bytes();
@@ -132,6 +134,7 @@ mod tests {
         assert_eq!(Statement::parse(&[&good[..], &[0]].concat()), None);
     }
 
+    // Covers: RET-2
     #[test]
     fn the_vectors_for_statements_and_pasted_texts_pass() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../spec/retirement.json");

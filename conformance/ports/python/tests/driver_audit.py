@@ -1,4 +1,5 @@
 """What a driver owes a node, clause by clause (chapter "The node and its driver": Contract, What a driver owes)."""
+# Covers: DRV-32
 
 from __future__ import annotations
 

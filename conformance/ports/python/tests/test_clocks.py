@@ -66,6 +66,7 @@ class Votes(unittest.TestCase):
         for number in (1, 2):
             self.assertEqual(self.says(number, 0, profile=link.LEAF), 3_600)
 
+    # Covers: CON-23
     def test_half_of_skew_is_no_contradiction(self) -> None:
         self.up(1, dialed=True)
         self.assertEqual([self.says(1, 3_600 - 150), self.says(1, 3_600 - 151)], [3_600, 3_449])
@@ -127,6 +128,7 @@ class Votes(unittest.TestCase):
 class Ends(Scripted):
     profile = "full"
 
+    # Covers: CON-24
     def test_what_was_accepted_lives_as_long_as_it_was_to(self) -> None:
         message = self.n.step("send", to=self.p.pk.hex(), payload="aa", lifetime=600_000, **{"class": 2})["message"]
         for later in (-172_800, 172_800):

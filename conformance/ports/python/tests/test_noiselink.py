@@ -186,6 +186,7 @@ class Links(unittest.TestCase):
                     self.assertGreater(len(got), 250)
                     self.assertNotIn(Down, self.w.links(name))
 
+    # Covers: NLK-41, NLK-42
     def test_each_packet_of_a_handshake_may_be_lost(self) -> None:
         for lost in range(4):
             with self.subTest(lost=lost):
@@ -195,6 +196,7 @@ class Links(unittest.TestCase):
                 self.w.run(3_000)
                 self.assertEqual((self.w.links("a"), self.w.links("b")), ([Up], [Up]))
 
+    # Covers: NLK-39
     def test_nobody_there(self) -> None:
         """NLK-4, NLK-19: the same INIT four times, then a new one, every second one without a time."""
         seen = []

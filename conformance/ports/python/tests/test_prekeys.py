@@ -138,6 +138,7 @@ class OfOthers(unittest.TestCase):
             self.tell(kid, created, time)
             self.assertEqual(self.kid(self.sealed()), used)
 
+    # Covers: PRE-13
     def test_a_seal_that_has_not_left_is_sealed_again(self) -> None:
         self.node.step("blocked", link=1)
         self.node.step("send", to=OTHER.pk.hex(), payload="00", lifetime=1_000 * HOUR, **{"class": 2})

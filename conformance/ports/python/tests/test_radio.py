@@ -176,6 +176,7 @@ class OneChannel(unittest.TestCase):
                 gateway.send(guest, [b"welcome"])
                 guest.send(gateway, [b"thanks" * 100])
 
+    # Covers: RAD-10
     def test_a_sender_keeps_a_fifth_of_its_duty_cycle_in_reserve(self) -> None:
         for kinds in orders(2):
             with self.subTest(kinds):

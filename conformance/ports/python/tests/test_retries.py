@@ -85,6 +85,7 @@ class Waits(unittest.TestCase):
         self.net.run(2_600)
         self.assertEqual(self.gaps()[:3], [300, 600 + 20, 600])
 
+    # Covers: DLV-42
     def test_a_link_of_no_use_is_waited_for_no_longer(self) -> None:
         """DLV-28: its last copy's neighbour is a leaf now, and another link comes up long before the copy is due."""
         first, other = (self.net.host(name, "relay") for name in ("r1", "r2"))

@@ -93,6 +93,7 @@ class Long(Sender):
         self.send(1_075)
         self.assertEqual(self.envelopes(), [])
 
+    # Covers: DLV-41
     def test_a_seal_in_flight_is_retried_instead_of_a_pad(self) -> None:
         self.send()
         (seal,) = self.envelopes()

@@ -41,6 +41,7 @@ class Waiting(unittest.TestCase):
         self.net.join(self.a, relay)
         self.assertIn("r", [to for to, _ in envelopes(self.net, self.a)])
 
+    # Covers: DLV-43
     def test_a_question_does_not_keep_it_from_a_direct_link(self) -> None:
         for name in ("r1", "r2"):
             self.net.join(self.a, self.net.host(name, "relay"))

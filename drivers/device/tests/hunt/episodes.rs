@@ -35,12 +35,14 @@ fn tell_each(episode: impl Fn(&mut Story)) {
 }
 
 /// DEV-1, DEV-2, DEV-3, DEV-4, DEV-17, DEV-18, NLK-26.
+// Covers: DEV-1, DEV-2, DEV-3, DEV-4, DEV-17, DEV-18
 #[test]
 fn commands_from_beyond_the_gateway_come_in_order_at_the_next_wake_up() {
     tell_each(|story| (0..3).for_each(|_| story.burst_at_next_wake_up()));
 }
 
 /// DEV-8, DEV-19. It needs a new session first.
+// Covers: DEV-19
 #[test]
 fn an_owner_that_has_restarted_commands_at_the_next_wake_up() {
     tell_each(|story| {
@@ -59,6 +61,7 @@ fn commands_keep_their_order_when_a_fifth_of_the_packets_is_lost() {
 }
 
 /// DEV-5, DEV-8, DEV-9.
+// Covers: DEV-5, DEV-8, DEV-9
 #[test]
 fn no_command_runs_after_its_expiry_or_its_recall() {
     tell_each(|story| {
@@ -70,6 +73,7 @@ fn no_command_runs_after_its_expiry_or_its_recall() {
 }
 
 /// DEV-10.
+// Covers: DEV-10, DEV-12
 #[test]
 fn a_command_that_resets_the_device_runs_twice_and_then_lets_the_others_pass() {
     tell_each(|story| {
@@ -83,6 +87,7 @@ fn a_command_that_resets_the_device_runs_twice_and_then_lets_the_others_pass() {
 }
 
 /// DEV-10, DEV-12.
+// Covers: DEV-10, DEV-12
 #[test]
 fn resets_and_outages_lose_no_reading_and_no_command() {
     tell_each(|story| {
@@ -93,6 +98,7 @@ fn resets_and_outages_lose_no_reading_and_no_command() {
 }
 
 /// DEV-7, DEV-24.
+// Covers: DEV-7
 #[test]
 fn strangers_do_not_lock_the_owner_out() {
     for only_owner in [false, true] {
@@ -122,6 +128,7 @@ fn mail_from_others_does_not_cost_the_owner_a_wake_up() {
 }
 
 /// DEV-13, DEV-14, DEV-16, DEV-20.
+// Covers: DEV-13, DEV-14, DEV-16, DEV-20
 #[test]
 fn a_device_keeps_a_new_page_only_if_a_proof_follows() {
     tell_each(|story| {
@@ -134,6 +141,7 @@ fn a_device_keeps_a_new_page_only_if_a_proof_follows() {
 }
 
 /// DEV-15.
+// Covers: DEV-15
 #[test]
 fn an_absent_owner_does_not_leave_the_device_at_a_dead_gateway() {
     for (has_radio, minutes) in [false, true]
@@ -155,6 +163,7 @@ fn an_absent_owner_does_not_leave_the_device_at_a_dead_gateway() {
 }
 
 /// DEV-24, DEV-25.
+// Covers: DEV-24, DEV-25
 #[test]
 fn a_hostile_gateway_makes_no_command_run_late_or_again() {
     tell_each(|story| {
@@ -167,6 +176,7 @@ fn a_hostile_gateway_makes_no_command_run_late_or_again() {
 }
 
 /// DEV-2, DEV-24.
+// Covers: DEV-24, DEV-25
 #[test]
 fn an_owner_that_has_forgotten_the_device_keeps_the_order() {
     tell_each(|story| (0..3).for_each(|_| story.forgetful_owner()));
@@ -179,12 +189,14 @@ fn a_copied_owner_sends_no_old_command() {
 }
 
 /// DEV-28.
+// Covers: DEV-28
 #[test]
 fn a_device_declines_the_old_commands_of_an_owners_snapshot() {
     tell_each(Story::owner_from_a_snapshot);
 }
 
 /// DEV-28.
+// Covers: DEV-28
 #[test]
 fn a_device_without_a_flash_declines_them_after_a_reset() {
     for sleeps in [false, true] {
@@ -201,6 +213,7 @@ fn a_device_without_a_flash_declines_them_after_a_reset() {
 }
 
 /// DEV-28.
+// Covers: DEV-28
 #[test]
 fn no_old_command_runs_when_the_owners_machine_is_put_back_with_its_memory() {
     for clocks in [
@@ -224,6 +237,7 @@ fn no_old_command_runs_when_the_owners_machine_is_put_back_with_its_memory() {
 }
 
 /// DEV-28.
+// Covers: DEV-28
 #[test]
 fn a_command_from_before_the_last_is_declined_and_the_next_one_runs() {
     let mut story = Story::begin(1, model(false, false));
@@ -244,12 +258,14 @@ fn a_command_whose_handler_was_never_called_is_not_proven() {
 }
 
 /// DEV-26.
+// Covers: DEV-26
 #[test]
 fn a_report_does_not_overtake_one_from_an_outage() {
     tell_each(|story| (0..4).for_each(|_| story.reports_around_an_outage()));
 }
 
 /// DEV-15.
+// Covers: DEV-15
 #[test]
 fn a_device_turns_to_its_second_gateway() {
     tell_each(Story::fail_over);
@@ -278,6 +294,7 @@ fn forgetful_sleepers() -> impl Iterator<Item = Story> {
 }
 
 /// DEV-21.
+// Covers: DEV-21
 #[test]
 fn a_sleeper_that_restarts_twice_in_a_row_gets_its_commands_at_once() {
     for mut story in forgetful_sleepers() {

@@ -38,6 +38,7 @@ fn a_sleeper_gets_its_command_although_another_gateway_has_answered() {
 }
 
 /// DEV-27.
+// Covers: DEV-27
 #[test]
 fn a_gateway_that_a_sleeper_has_left_follows_its_proofs() {
     Story::tell(1438);

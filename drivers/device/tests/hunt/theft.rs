@@ -222,6 +222,7 @@ fn protected(model: Model) -> Story {
 }
 
 /// DEV-29, DEV-30.
+// Covers: DEV-29, DEV-30
 #[test]
 fn the_recovery_key_takes_a_device_from_a_thief_for_good() {
     let kinds = [(false, false), (false, true), (true, false), (true, true)];
@@ -251,6 +252,7 @@ fn a_recovery_page_that_leads_nowhere_falls_back_to_the_gateway_but_not_to_the_t
 }
 
 /// DEV-30. A report for the thief and the test of its page take both of the device's places for messages.
+// Covers: DEV-29, DEV-30
 #[test]
 fn the_recovery_key_ends_the_trial_of_a_thiefs_page() {
     let mut story = protected(model(false, false));
@@ -281,6 +283,7 @@ fn a_sleeper_hears_the_recovery_key_at_its_next_wake_up() {
 }
 
 /// DEV-30.
+// Covers: DEV-29, DEV-30
 #[test]
 fn the_thiefs_clock_costs_the_new_owner_no_command() {
     for has_clock in [false, true] {
@@ -307,6 +310,7 @@ fn the_thiefs_clock_costs_the_new_owner_no_command() {
 }
 
 /// DEV-29. The thief's keys hold the contacts and sessions, and its helpers' messages the room for SEALs.
+// Covers: DEV-29, DEV-30
 #[test]
 fn full_tables_do_not_keep_the_recovery_key_out() {
     let mut story = protected(Model {
@@ -348,6 +352,7 @@ fn a_command_right_behind_the_recovery_keys_page_does_not_run() {
 }
 
 /// DEV-29.
+// Covers: DEV-29, DEV-30
 #[test]
 fn only_the_recovery_key_replaces_or_removes_itself() {
     let mut story = protected(model(false, false));

@@ -37,6 +37,7 @@ fn fails(dir: &Dir, args: &[&str], expected_code: i32, expected_text: &str) {
     assert!(err.contains(expected_text), "{args:?}: {err}");
 }
 
+// Covers: DRV-40
 #[test]
 fn a_used_folder_shows_nothing_once_locked_and_loses_nothing() {
     let [ann, friend_dir] = ["ann", "friend"].map(Dir::new);
@@ -95,6 +96,7 @@ fn a_used_folder_shows_nothing_once_locked_and_loses_nothing() {
     assert!(ok(&ann, &["block"]).contains("Quentin"));
 }
 
+// Covers: DRV-41
 #[test]
 fn without_the_right_passphrase_nothing_changes_and_nothing_waits() {
     let dir = Dir::new("locked");
@@ -160,6 +162,7 @@ fn what_a_lock_cannot_cover_is_refused_or_named() {
     fails(&dir, &piped, 2, "readable copy");
 }
 
+// Covers: DRV-42
 #[test]
 fn a_locked_folder_refuses_what_was_written_or_removed_without_its_passphrase() {
     let dir = Dir::new("tampered");
@@ -218,6 +221,7 @@ fn the_backup_of_a_locked_folder_is_restored_under_its_own_passphrase() {
     assert!(ok(&new, &[OTHER, "block"]).contains("Quentin"));
 }
 
+// Covers: DRV-40
 #[tokio::test]
 async fn a_program_that_meets_a_locked_folder_is_told_so_and_changes_nothing() {
     let dir = Dir::new("library");

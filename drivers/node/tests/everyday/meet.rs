@@ -55,6 +55,7 @@ fn a_person_is_asked_once_and_a_script_never() {
     }
 }
 
+// Covers: RDV-14
 #[test]
 fn an_invite_whose_place_is_dead_works_through_the_dht() {
     let dht = dht();
@@ -99,6 +100,7 @@ fn invites_are_listed_and_cancelled_whether_or_not_the_node_runs() {
     assert_eq!(listed(), 0);
 }
 
+// Covers: RDV-1
 #[test]
 fn a_running_node_behind_a_proxy_refuses_it() {
     let dir = Dir::new("meet");

@@ -51,6 +51,7 @@ impl RequestFilter for Counter {
 }
 
 /// Spec RDV-17.
+// Covers: RDV-17
 #[test]
 fn no_two_lookups_share_an_id() {
     let router = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();

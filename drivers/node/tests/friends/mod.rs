@@ -194,6 +194,7 @@ fn all_linked(friends: &[Friend], people: &[String]) -> bool {
 }
 
 /// Alone, a node believes its clock: it wipes its prekey, and gives its number to the next one.
+// Covers: PRE-8
 #[test]
 fn a_clock_that_was_days_ahead_costs_no_message() {
     let Some(lab) = Lab::new("ahead", 3) else {

@@ -124,6 +124,7 @@ async fn a_kept_peer_is_redialled_when_its_connection_is_cut() {
     deliver(&server, &client, 1, 1).await;
 }
 
+// Covers: NLK-37
 #[tokio::test]
 async fn a_connection_without_a_handshake_is_closed() {
     let (server, at) = server().await;
@@ -143,6 +144,7 @@ async fn a_connection_without_a_handshake_is_closed() {
     assert_eq!(kinds(&server).await, []);
 }
 
+// Covers: NLK-33, NLK-38
 #[tokio::test]
 async fn a_websocket_client_written_from_the_rfc_gets_a_link_and_no_observed_address() {
     let (server, at) = server().await;
@@ -171,6 +173,7 @@ async fn a_websocket_client_written_from_the_rfc_gets_a_link_and_no_observed_add
     assert_eq!(kinds(&server).await, [WebSocket]);
 }
 
+// Covers: NLK-38
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn the_command_names_the_transport_and_remembers_only_udp_addresses() {
     let (there, here) = (Dir::new("tcp-server"), Dir::new("tcp-client"));

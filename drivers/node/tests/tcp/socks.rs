@@ -139,6 +139,7 @@ async fn a_dial_may_take_longer_than_a_direct_one_and_its_round_trip_over_a_seco
     deliver(&client, &server, 1, 1).await;
 }
 
+// Covers: NLK-54
 #[tokio::test]
 async fn each_node_has_a_password_of_its_own_and_does_without_where_that_is_refused() {
     let (server, tcp) = server().await;
@@ -178,6 +179,7 @@ async fn a_peer_that_takes_no_tcp_is_reported_with_the_remedy() {
     assert!(!client.report().await.unwrap().proxy_fails);
 }
 
+// Covers: NLK-52, NLK-53
 #[tokio::test]
 async fn addresses_that_others_name_lead_neither_to_the_proxys_machine_nor_to_its_network() {
     let relay = builder().open(true).listen_tcp(HERE).start().await.unwrap();
@@ -211,6 +213,7 @@ async fn addresses_that_others_name_lead_neither_to_the_proxys_machine_nor_to_it
     assert_eq!(remembered.peers(), [at(&relay, NAME)]);
 }
 
+// Covers: NLK-51
 #[tokio::test(flavor = "multi_thread")]
 async fn a_saved_proxy_binds_programs_too_and_no_flag_overrides_it_but_none() {
     let dir = Dir::new("saved");

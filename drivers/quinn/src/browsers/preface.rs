@@ -64,6 +64,7 @@ pub(crate) fn stream(bytes: &[u8]) -> Preface {
 mod tests {
     use super::*;
 
+    // Covers: WEB-3, WEB-4
     #[test]
     fn a_request_is_headers_after_reserved_frames_and_has_a_limit() {
         for (bytes, verdict) in [
@@ -81,6 +82,7 @@ mod tests {
         }
     }
 
+    // Covers: WEB-3, WEB-4
     #[test]
     fn a_stream_names_the_first_session() {
         assert_eq!(stream(b"\x40"), Preface::Lacks(1));

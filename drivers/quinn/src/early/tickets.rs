@@ -82,6 +82,7 @@ mod tests {
         assert_eq!(tickets.take(&peer(1), at(1)), Some(()));
     }
 
+    // Covers: QLK-6
     #[test]
     fn a_full_store_forgets_the_peer_reached_longest_ago() {
         let tickets = Tickets::new();

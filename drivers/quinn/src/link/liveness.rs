@@ -248,6 +248,7 @@ fn in_turn(interval: Duration, first: bool) -> Duration {
 mod tests {
     use super::*;
 
+    // Covers: QLK-3, QLK-4
     #[test]
     fn the_longer_interval_counts_up_to_a_limit_and_one_end_goes_first() {
         let secs = Duration::from_secs;

@@ -230,6 +230,7 @@ fn play(mut run: Run, [thief, friend, teller]: [u32; 3]) -> usize {
     before
 }
 
+// Covers: RET-4
 #[test]
 fn a_thief_has_no_effect_on_any_kind_of_node_that_has_heard() {
     let all_up_to = std::env::var("TOM_THEFT_SEEDS").map_or(0, |it| it.parse().unwrap());
@@ -284,6 +285,7 @@ fn a_thief_has_no_effect_on_any_kind_of_node_that_has_heard() {
     assert!(most_effects >= 5, "some door is never tried");
 }
 
+// Covers: RET-8
 #[test]
 fn thirty_contacts_who_are_online_in_turns_each_hear_within_a_minute() -> Result<(), Error> {
     let mut sim = Sim::new(1);

@@ -118,6 +118,7 @@ mod tests {
     use super::*;
     use crate::Connectivity;
 
+    // Covers: NLK-51
     #[test]
     fn whatever_would_go_around_the_proxy_is_refused_by_name() {
         let addr = "192.0.2.7:4433".parse().unwrap();

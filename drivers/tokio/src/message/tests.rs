@@ -88,6 +88,7 @@ impl Pair {
     }
 }
 
+// Covers: DRV-48
 #[tokio::test]
 async fn in_a_program_only_take_handled_proves_without_the_disk() {
     let place = Place::new("ways-of-the-library");
@@ -102,6 +103,7 @@ async fn in_a_program_only_take_handled_proves_without_the_disk() {
     assert!(!pair.is_proven_without_disk(for_good).await);
 }
 
+// Covers: DRV-48
 #[cfg(all(unix, feature = "local-api"))]
 #[tokio::test]
 async fn in_the_local_api_only_handled_proves_without_the_disk() {

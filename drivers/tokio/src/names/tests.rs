@@ -93,6 +93,7 @@ fn a_name_that_looks_like_somebody_you_know_is_flagged() {
     assert_eq!(book.mistaken_for("paul", &somebody(1)), None, "it is them");
 }
 
+// Covers: PRT-16
 #[test]
 fn a_claimed_name_bears_the_mark_of_its_key() {
     let shown = claimed("nick", &somebody(1));

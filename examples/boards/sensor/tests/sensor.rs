@@ -224,6 +224,7 @@ fn a_device_reads_its_settings_and_leaves_its_address_for_the_label() {
 }
 
 /// SLP-19. Only this workspace tests the core without its open network.
+// Covers: SLP-19
 #[test]
 fn readings_from_a_wrong_year_do_not_block_the_outbox() {
     let (keys, to) = (

@@ -114,6 +114,7 @@ proptest! {
     }
 
     /// MEM-4: the seed moves entries between buckets, never in the order anybody sees.
+    // Covers: MEM-4
     #[test]
     fn the_seed_shows_nowhere(seeds in any::<[[u64; 2]; 2]>(), ops in ops()) {
         let views = seeds.map(|seed| {

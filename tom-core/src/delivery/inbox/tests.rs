@@ -28,6 +28,7 @@ fn a_copy_moves_the_link_of_its_own_envelope() {
 }
 
 /// DLV-17: a message is not acknowledged until it is safe.
+// Covers: DLV-40
 #[test]
 fn a_waiting_message_came_before_and_is_not_safe() {
     let mut heap = small();
@@ -140,6 +141,7 @@ fn an_application_knows_a_message_by_sender_and_first_envelope() {
 }
 
 /// SES-7: each sender has a quarter of the table, wherever in it its entries lie.
+// Covers: SES-37
 #[test]
 fn one_sender_fills_a_quarter_of_the_opened() {
     let mut heap = small();

@@ -23,6 +23,7 @@ fn one_party_gets_three_quarters_and_it_takes_many_to_use_up_the_rest() {
     assert!(taken.len() > 80, "{taken:?}");
 }
 
+// Covers: FLW-1, FLW-2
 #[test]
 fn no_number_of_strangers_takes_the_last_eighth() {
     let mut space = Space {

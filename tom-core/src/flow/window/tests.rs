@@ -15,6 +15,7 @@ fn round(window: &mut Window, base_ms: u64, rate: u64) {
     }
 }
 
+// Covers: FLW-7, FLW-9
 #[test]
 fn it_settles_where_the_queue_is_short_and_the_path_full() {
     for (base_ms, rate) in [(2, 100), (40, 500), (200, 5_000)] {
@@ -42,6 +43,7 @@ fn it_recovers_when_the_path_becomes_longer() {
     assert!(window.blocks() > 64, "{window:?}");
 }
 
+// Covers: FLW-10, FLW-13
 #[test]
 fn losing_everything_closes_it_and_losing_one_in_twenty_does_not() {
     let (mut closed, mut open) = (Window::default(), Window::default());

@@ -47,6 +47,7 @@ fn at(n: u32) -> Vec<u8> {
     seal(&mut tx, &n.to_le_bytes())
 }
 
+// Covers: NLK-14
 #[test]
 fn every_packet_is_received_once_across_a_change_of_key() {
     let (mut tx, mut rx) = pair();
@@ -74,6 +75,7 @@ fn every_packet_is_received_once_across_a_change_of_key() {
     );
 }
 
+// Covers: NLK-17
 #[test]
 fn the_last_counter_is_used_and_none_after_it() {
     let mut rx = pair().1;
@@ -89,6 +91,7 @@ fn the_last_counter_is_used_and_none_after_it() {
     assert_eq!(open(&mut rx, &beyond), Err(Reject::TooFar));
 }
 
+// Covers: NLK-16
 #[test]
 fn a_forged_counter_one_key_ahead_changes_nothing() {
     let (mut tx, mut rx) = pair();
@@ -117,6 +120,7 @@ fn a_buffer_too_short_is_refused_and_spends_no_counter() {
 proptest! {
     /// Compares the window with a set. A counter is accepted exactly if it is new and at most 64
     /// behind the newest.
+    // Covers: NLK-15
     #[test]
     fn the_window_is_a_set(order in prop::collection::vec(0u32..300, 1..200)) {
         let packets: Vec<_> = {

@@ -75,6 +75,7 @@ fn load(gate: &mut Gate<Tom1>, ms: u64) {
     }
 }
 
+// Covers: NLK-7, NLK-27
 #[test]
 fn under_load_an_init_is_answered_with_a_cookie_alone() {
     let mut gate = gate();
@@ -93,6 +94,7 @@ fn under_load_an_init_is_answered_with_a_cookie_alone() {
     ));
 }
 
+// Covers: NLK-5, NLK-28
 #[test]
 fn a_cookie_opens_the_gate_once_and_for_its_source_alone() {
     let mut gate = gate();
@@ -113,6 +115,7 @@ fn a_cookie_opens_the_gate_once_and_for_its_source_alone() {
     );
 }
 
+// Covers: NLK-8
 #[test]
 fn a_cookie_outlives_one_change_of_the_secret_and_no_more() {
     let life = COOKIE_SECRET_LIFE.as_millis();
@@ -160,6 +163,7 @@ fn the_price_rises_while_those_who_pay_are_too_many_and_falls_afterwards() {
     ));
 }
 
+// Covers: NLK-10, NLK-28
 #[test]
 fn a_stamp_far_below_the_price_buys_another_cookie() {
     let mut gate = gate();
@@ -218,6 +222,7 @@ proptest! {
         let _ = admit(&mut gate, ms, b"anywhere", &bytes);
     }
 
+    // Covers: NLK-1
     #[test]
     fn packets_are_parsed_by_their_exact_length(len in 0usize..300, kind in 0xA1u8..0xA6) {
         let mut bytes = std::vec![0; len];

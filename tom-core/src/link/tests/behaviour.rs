@@ -12,6 +12,7 @@ fn kinds(world: &World) -> Vec<(usize, u8)> {
         .collect()
 }
 
+// Covers: NLK-2, NLK-41
 #[test]
 fn two_ends_meet_in_one_round_trip_and_a_confirmation() {
     let world = World::connected();
@@ -26,6 +27,7 @@ fn two_ends_meet_in_one_round_trip_and_a_confirmation() {
     assert_eq!((a.keys.agreements.get(), b.keys.agreements.get()), (2, 2));
 }
 
+// Covers: NLK-13
 #[test]
 fn datagrams_arrive_both_ways_and_cost_25_bytes() {
     let mut world = World::connected();
@@ -37,6 +39,7 @@ fn datagrams_arrive_both_ways_and_cost_25_bytes() {
     assert_eq!(world.datagrams(0), [b"from b"]);
 }
 
+// Covers: NLK-12
 #[test]
 fn the_responder_sends_nothing_in_a_session_nobody_confirmed() {
     let mut world = World::new(Accept::Nobody, Accept::Anybody);
@@ -54,6 +57,7 @@ fn the_responder_sends_nothing_in_a_session_nobody_confirmed() {
     assert!(world.is_joined());
 }
 
+// Covers: NLK-22
 #[test]
 fn an_idle_link_stays_up_and_quiet() {
     let mut world = World::connected();
@@ -68,6 +72,7 @@ fn an_idle_link_stays_up_and_quiet() {
     assert!(world.is_joined());
 }
 
+// Covers: NLK-17, NLK-18
 #[test]
 fn a_session_is_renewed_before_its_life_ends_and_the_link_stays_up() {
     let mut world = World::connected();
@@ -83,6 +88,7 @@ fn a_session_is_renewed_before_its_life_ends_and_the_link_stays_up() {
     assert_eq!(world.datagrams(0), [b"after"]);
 }
 
+// Covers: NLK-18
 #[test]
 fn a_session_is_renewed_by_the_count_of_its_packets() {
     let mut world = World::connected();
@@ -101,6 +107,7 @@ fn a_session_is_renewed_by_the_count_of_its_packets() {
     assert_ne!(world.ends[0].link.session_id(), first);
 }
 
+// Covers: NLK-21, NLK-31
 #[test]
 fn datagrams_under_way_while_a_session_is_renewed_are_not_lost() {
     let mut world = World::connected();
@@ -116,6 +123,7 @@ fn datagrams_under_way_while_a_session_is_renewed_are_not_lost() {
     assert_eq!(world.datagrams(1), all);
 }
 
+// Covers: NLK-32
 #[test]
 fn an_end_that_restarted_is_found_again() {
     for restarted in [0, 1] {
@@ -143,6 +151,7 @@ fn an_end_that_restarted_is_found_again() {
     }
 }
 
+// Covers: NLK-19, NLK-22, NLK-32
 #[test]
 fn a_dead_peer_takes_the_link_down_and_it_is_dialled_until_it_is_back() {
     let mut world = World::connected();
@@ -176,6 +185,7 @@ fn both_ends_dial_at_once_and_agree_on_one_session() {
     );
 }
 
+// Covers: NLK-20
 #[test]
 fn of_two_handshakes_under_way_one_is_answered() {
     let mut world = World::new(
@@ -197,6 +207,7 @@ fn of_two_handshakes_under_way_one_is_answered() {
     assert_eq!(answers, 1);
 }
 
+// Covers: NLK-21, NLK-30
 #[test]
 fn of_two_sessions_that_crossed_both_ends_use_the_same() {
     let mut world = World::new(
@@ -282,6 +293,7 @@ fn a_busy_responder_is_reached_through_its_cookie() {
     assert_eq!(kinds[..4], [0xA1, 0xA4, 0xA5, 0xA2]);
 }
 
+// Covers: NLK-19
 #[test]
 fn deadlines_are_complete() {
     // Waking only at deadlines gives the same packets as waking every 5 ms.

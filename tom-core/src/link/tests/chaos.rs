@@ -93,6 +93,7 @@ proptest! {
         prop_assert_eq!(world.datagrams(0), [b"to a"]);
     }
 
+    // Covers: NLK-15
     #[test]
     fn no_datagram_is_delivered_twice(fates in prop::collection::vec(fate(), 0..200)) {
         let mut world = World::connected();

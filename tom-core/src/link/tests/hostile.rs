@@ -36,6 +36,7 @@ fn stage(n: usize) -> World {
 }
 
 proptest! {
+    // Covers: NLK-24
     #[test]
     fn what_is_rejected_changes_nothing(
         at in 0usize..5,
@@ -77,6 +78,7 @@ proptest! {
         prop_assert!(world.is_joined());
     }
 
+    // Covers: NLK-3
     #[test]
     fn a_changed_packet_of_a_handshake_is_rejected_and_the_true_one_still_works(
         which in 0usize..4,
@@ -135,6 +137,7 @@ proptest! {
         prop_assert_eq!((world.datagrams(0), world.datagrams(1)), seen);
     }
 
+    // Covers: NLK-23
     #[test]
     fn before_the_address_is_proven_less_goes_out_than_came_in(
         copies in 1usize..30,
@@ -167,6 +170,7 @@ proptest! {
     }
 }
 
+// Covers: NLK-6
 #[test]
 fn a_forged_first_mac_costs_no_key_agreement() {
     let mut world = World::new(Accept::Nobody, Accept::Anybody);
@@ -180,6 +184,7 @@ fn a_forged_first_mac_costs_no_key_agreement() {
     assert_eq!(world.ends[1].keys.agreements.get(), 0);
 }
 
+// Covers: NLK-7
 #[test]
 fn a_flood_with_true_macs_costs_no_more_agreements_than_the_budget() {
     let mut world = World::with(Accept::Nobody, Accept::Anybody, GateConfig::MCU);
@@ -196,6 +201,7 @@ fn a_flood_with_true_macs_costs_no_more_agreements_than_the_budget() {
     assert_eq!(world.ends[1].keys.agreements.get(), burst);
 }
 
+// Covers: NLK-9
 #[test]
 fn a_cookie_counts_only_for_a_live_handshake_twice_and_up_to_20_bits() {
     let mut world = World::new(Accept::Nobody, Accept::Anybody);
@@ -255,6 +261,7 @@ fn the_hardest_stamp_is_found_in_bounded_steps() {
     assert!(world.tape.iter().any(|(_, packet)| packet[0] == INIT2));
 }
 
+// Covers: NLK-4, NLK-11, NLK-29, NLK-40
 #[test]
 fn an_old_handshake_with_a_time_is_stale_and_a_reserved_flag_refused() {
     let mut world = World::new(Accept::Nobody, Accept::Anybody);
@@ -287,6 +294,7 @@ fn an_old_handshake_with_a_time_is_stale_and_a_reserved_flag_refused() {
     assert_eq!(world.ends[1].rejects.last(), Some(&Reject::BadFlags));
 }
 
+// Covers: NLK-11
 #[test]
 fn a_copy_of_an_init_costs_no_key_agreement() {
     let mut world = World::new(Accept::Nobody, Accept::Anybody);

@@ -59,6 +59,7 @@ proptest! {
     }
 
     /// ACC-7, ACC-14.
+    // Covers: ACC-14
     #[test]
     fn taking_never_adds_weight_and_no_weight_is_zero(took in amount(), gave in amount(), more in amount(), work in 0..=MAX_WORK) {
         let [before, after] = [took, took.saturating_add(more)].map(|took| Amounts { took, gave });
@@ -68,6 +69,7 @@ proptest! {
 }
 
 /// ACC-8.
+// Covers: ACC-8
 #[test]
 fn a_full_table_evicts_the_unlinked_account_that_is_least_far_through_probation() {
     let mut store = full();
@@ -83,6 +85,7 @@ fn a_full_table_evicts_the_unlinked_account_that_is_least_far_through_probation(
 }
 
 /// ACC-9.
+// Covers: ACC-9
 #[test]
 fn the_64_furthest_accounts_are_stored_with_rounded_amounts() {
     let (mut buffer, mut store) = ([0; 1_200], store());
@@ -108,6 +111,7 @@ fn the_64_furthest_accounts_are_stored_with_rounded_amounts() {
 }
 
 /// ACC-4.
+// Covers: ACC-4
 #[test]
 fn an_amount_saturates() {
     let mut store = full();

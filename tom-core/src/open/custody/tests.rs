@@ -117,6 +117,7 @@ fn the_proofs_of_a_place_are_found_when_one_in_their_chain_is_gone() {
 }
 
 /// CUS-17.
+// Covers: CUS-17
 #[test]
 fn who_gave_most_makes_room_for_who_gave_less() {
     let mut store = store(ROOM);
@@ -155,6 +156,7 @@ fn long_envelopes_count_by_what_they_take() {
     assert_eq!([1, 2].map(|it| of_source(&custody, it)), [16, 32]);
 }
 
+// Covers: CUS-16
 #[test]
 fn nobody_gets_more_than_a_recipients_part_kept() {
     let mut store = store(65_536);
@@ -212,6 +214,7 @@ fn the_oldest_proof_makes_room_for_the_newest() {
 }
 
 /// CUS-18.
+// Covers: CUS-18
 #[test]
 fn one_payer_cannot_flush_the_proofs_of_another() {
     let mut store = store(ROOM);

@@ -37,6 +37,7 @@ fn keep(
     tables.keep(message, from, clock)
 }
 
+// Covers: GSP-4
 #[test]
 fn full_of_ids_a_node_takes_no_more_until_one_is_over() {
     let mut store = store(64);
@@ -54,6 +55,7 @@ fn full_of_ids_a_node_takes_no_more_until_one_is_over() {
     assert_eq!(tables.known.len(), 62, "three were over");
 }
 
+// Covers: GSP-9
 #[test]
 fn what_was_heard_longest_ago_makes_room_and_nothing_else_does() {
     let mut store = store(64);
@@ -93,6 +95,7 @@ fn full_of_awaited_ids_a_node_awaits_no_more_until_one_is_settled() {
     assert_eq!(tables.wake(), Some(now(80)));
 }
 
+// Covers: GSP-7
 #[test]
 fn each_who_named_an_id_is_asked_three_times_in_turn() {
     let mut store = store(64);
@@ -109,6 +112,7 @@ fn each_who_named_an_id_is_asked_three_times_in_turn() {
     assert!(tables.awaited.is_empty() && tables.wake().is_none());
 }
 
+// Covers: GSP-8
 #[test]
 fn a_way_has_to_be_seven_nodes_shorter() {
     let named = |rounds: [u8; 2]| Awaited {
@@ -122,6 +126,7 @@ fn a_way_has_to_be_seven_nodes_shorter() {
     assert_eq!(named([255, 255]).nearer(254), None);
 }
 
+// Covers: GSP-7
 #[test]
 fn a_broadcast_is_waited_for_as_long_as_the_link_is() {
     let wait = |rtt: Option<u64>| patience(rtt.map(Span::from_millis)).as_millis();

@@ -45,6 +45,7 @@ fn prove(guests: &mut Guests<'_>, guest: u32, gateway: u32, block: Block) {
     guests.prove(idx, block);
 }
 
+// Covers: GST-7
 #[test]
 fn many_keys_in_one_block_get_two_pointers_for_a_guest() {
     let mut store = store();
@@ -61,6 +62,7 @@ fn many_keys_in_one_block_get_two_pointers_for_a_guest() {
     assert_eq!(guests.pointers.len(), 3);
 }
 
+// Covers: GST-8
 #[test]
 fn no_number_of_blocks_evicts_a_proven_pointer() {
     let mut store = store();
@@ -74,6 +76,7 @@ fn no_number_of_blocks_evicts_a_proven_pointer() {
     assert_eq!(guests.pointers.len(), u32::from(SLOTS));
 }
 
+// Covers: GST-7
 #[test]
 fn a_full_table_is_shared_among_blocks() {
     let mut store = store();
@@ -97,6 +100,7 @@ fn a_full_table_is_shared_among_blocks() {
     assert!(guests.pointers.is_empty());
 }
 
+// Covers: GST-10
 #[test]
 fn a_pointer_is_dialled_ever_less_often_until_it_is_proven() {
     let mut store = store();
@@ -116,6 +120,7 @@ fn a_pointer_is_dialled_ever_less_often_until_it_is_proven() {
 }
 
 /// The example of the chapter.
+// Covers: GST-1
 #[test]
 fn a_guest_frame_has_the_bytes_of_its_example() {
     let fields = [0x00, 0xd2, 0x49, 0x6b, 0x03, 0x02, 0x00, 0x05, 0x00];

@@ -76,6 +76,7 @@ fn a_beat_that_its_key_did_not_sign_is_no_news() {
     assert_eq!(tables.table.len(), 0);
 }
 
+// Covers: OVL-9
 #[test]
 fn a_full_table_keeps_the_near_and_some_of_everybody() {
     let (mut store, me) = (store(32), keys(0).public().handle());
@@ -97,6 +98,7 @@ fn a_full_table_keeps_the_near_and_some_of_everybody() {
     assert!(far.count() >= 3, "the far half is not forgotten");
 }
 
+// Covers: OVL-9
 #[test]
 fn one_block_of_addresses_gets_two_places_in_each_part() {
     let (mut store, me) = (store(64), keys(0).public().handle());

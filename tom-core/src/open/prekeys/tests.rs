@@ -28,6 +28,7 @@ const fn hours(hours: u64) -> Instant {
 }
 
 /// A machine that starts with its clock years ahead, and one that starts in 1970.
+// Covers: PRE-11
 #[test]
 fn a_wrong_clock_costs_no_more_than_a_prekey() {
     for wrong in [NOON + 1_000_000_000, 5] {
@@ -45,6 +46,7 @@ fn a_wrong_clock_costs_no_more_than_a_prekey() {
 
 /// PRE-1: a prekey from a clock that was ahead sorts last after a restart, and is never published
 /// again.
+// Covers: PRE-10
 #[test]
 fn no_number_is_given_twice_after_a_clock_that_was_ahead() {
     let (mut before, mut after) = (store(), store());

@@ -82,6 +82,7 @@ fn a_route_over_a_neighbour_that_has_become_a_leaf_is_passed_over() {
 }
 
 /// A proof outranks any rank; of equals the one known last comes first.
+// Covers: RTE-45, RTE-58
 #[test]
 fn a_proven_way_comes_before_a_better_ranked_answer() {
     let mut net = Net::with([1, 2]);
@@ -215,6 +216,7 @@ fn an_only_link_is_tried_every_time() {
 }
 
 /// RTE-1: the link of the attempt before is passed over, by every later step that offers another.
+// Covers: RTE-42
 #[test]
 fn the_last_way_is_passed_over_while_there_is_another() {
     let mut net = Net::with([1, 2, 3]);
@@ -232,6 +234,7 @@ fn the_last_way_is_passed_over_while_there_is_another() {
 }
 
 /// RTE-1: a failed route comes last, and is ignored from attempt 2 on.
+// Covers: RTE-44
 #[test]
 fn a_way_that_failed_counts_for_two_attempts() {
     let mut net = Net::with([1, 2, 3]);

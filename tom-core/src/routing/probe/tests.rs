@@ -119,6 +119,7 @@ fn nobody_to_ask_leaves_nothing_behind() {
 }
 
 /// RTE-15: at most sixteen neighbours are asked, a different subset each time.
+// Covers: RTE-51
 #[test]
 fn sixteen_are_asked_and_in_the_end_everybody() {
     let mut net = Net::with(1..=16);
@@ -143,6 +144,7 @@ fn sixteen_are_asked_and_in_the_end_everybody() {
 }
 
 /// LNK-24: eight probes per minute and link.
+// Covers: RTE-52
 #[test]
 fn no_neighbour_is_asked_more_than_it_would_answer() {
     let mut net = Net::with([1, 2]);

@@ -31,6 +31,7 @@ fn proofs_raise_within_a_bound_and_outrank_answers() {
 }
 
 /// RTE-22: each failure costs half, never all.
+// Covers: RTE-55
 #[test]
 fn failures_at_least_halve_and_never_reach_zero() {
     let mut net = Net::new();
@@ -69,6 +70,7 @@ fn failure_concerns_one_way_only() {
 }
 
 /// RTE-20: after an answer, a failed route still ranks below the others.
+// Covers: RTE-56
 #[test]
 fn answer_does_not_make_good_for_a_failure() {
     let mut net = Net::new();
@@ -81,6 +83,7 @@ fn answer_does_not_make_good_for_a_failure() {
     assert!(way(&tables, 1).1 > RANK_FAILED);
 }
 
+// Covers: RTE-59
 #[test]
 fn worst_way_makes_room() {
     let mut net = Net::new();
@@ -285,6 +288,7 @@ fn an_answer_lifts_what_failed_by_the_least() {
 }
 
 /// RTE-23: each proof raises the rank, and one proof undoes all failures.
+// Covers: RTE-56
 #[test]
 fn a_proof_makes_good() {
     let mut net = Net::new();
@@ -314,6 +318,7 @@ fn a_failure_makes_no_route() {
 }
 
 /// Eviction prefers answers to proofs, then lower ranks, then older routes.
+// Covers: RTE-59
 #[test]
 fn room_is_made_by_source_then_rank_then_age() {
     let mut net = Net::new();

@@ -147,6 +147,7 @@ mod tests {
         }
     }
 
+    // Covers: GWY-1
     #[test]
     fn a_body_of_a_wrong_length_is_refused() {
         assert_eq!(Services::parse(&[]), Err(DropReason::Truncated));

@@ -53,6 +53,7 @@ mod tests {
     use super::*;
     use crate::wire::Envelope;
 
+    // Covers: DEV-5, DEV-8, DEV-9
     #[test]
     fn the_example_of_the_specification_is_read_and_written() {
         let withdraw = Withdraw {

@@ -10,6 +10,7 @@ fn earners(stage: &mut Stage) -> Vec<Who> {
 }
 
 /// ACC-1.
+// Covers: ACC-1
 #[test]
 fn only_a_peer_that_announces_roles_gets_their_frames() {
     let mut stage = alone(computer());
@@ -26,6 +27,7 @@ fn only_a_peer_that_announces_roles_gets_their_frames() {
 }
 
 /// ACC-3, ACC-7, ACC-17.
+// Covers: ACC-3, ACC-17
 #[test]
 fn copies_and_deposits_are_charged_whether_or_not_they_find_room() {
     let mut stage = ring();
@@ -40,6 +42,7 @@ fn copies_and_deposits_are_charged_whether_or_not_they_find_room() {
 }
 
 /// ACC-3, ACC-7.
+// Covers: ACC-3
 #[test]
 fn a_new_identity_inherits_the_debt_of_its_block() {
     let mut stage = ring_with(&[(90, 0, 0), (91, 0, 0)]);
@@ -55,6 +58,7 @@ fn a_new_identity_inherits_the_debt_of_its_block() {
 }
 
 /// ACC-4, ACC-14.
+// Covers: ACC-4, ACC-14
 #[test]
 fn a_relay_earns_by_a_proof_and_not_by_transit() {
     let mut stage = ring_with(&[]);
@@ -71,6 +75,7 @@ fn a_relay_earns_by_a_proof_and_not_by_transit() {
 }
 
 /// ACC-4.
+// Covers: ACC-4
 #[test]
 fn a_relay_earns_only_by_new_messages_from_a_node_that_was_written_to() {
     let mut stage = ring_with(&[]);
@@ -89,6 +94,7 @@ fn a_relay_earns_only_by_new_messages_from_a_node_that_was_written_to() {
 }
 
 /// ACC-4.
+// Covers: ACC-4
 #[test]
 fn a_holder_earns_by_proving_that_it_has_the_hosts_own_mail() {
     let mut stage = ring_with(&[]);
@@ -103,6 +109,7 @@ fn a_holder_earns_by_proving_that_it_has_the_hosts_own_mail() {
 }
 
 /// ACC-5, ACC-14.
+// Covers: ACC-14
 #[test]
 fn the_score_counts_what_was_carried_and_decays_by_the_hour() {
     let mut stage = ring();
@@ -120,6 +127,7 @@ fn the_score_counts_what_was_carried_and_decays_by_the_hour() {
 }
 
 /// ACC-5, ACC-9.
+// Covers: ACC-9
 #[test]
 fn a_restart_keeps_a_debt_and_time_switched_off_pays_it() {
     // The hourly step leaves 122,880, which is stored as 65,536.
@@ -136,6 +144,7 @@ fn a_restart_keeps_a_debt_and_time_switched_off_pays_it() {
 }
 
 /// ACC-9.
+// Covers: ACC-9
 #[test]
 fn accounts_that_could_not_be_written_are_written_an_hour_later() {
     let mut stage = alone(durable()).in_ring();
@@ -150,6 +159,7 @@ fn accounts_that_could_not_be_written_are_written_an_hour_later() {
 }
 
 /// MRT-9.
+// Covers: MRT-9
 #[test]
 fn a_crash_in_the_first_hour_hardly_changes_the_balance() {
     let mut stage = alone(durable()).in_ring();
@@ -182,6 +192,7 @@ fn probation_takes_a_day_for_each_neighbour_in_a_block() {
 }
 
 /// ACC-8.
+// Covers: ACC-8
 #[test]
 fn an_account_outlives_its_link_by_two_days_or_by_sixty() {
     let mut stage = ring_with(&[(90, 0, 0)]);
@@ -197,6 +208,7 @@ fn an_account_outlives_its_link_by_two_days_or_by_sixty() {
 }
 
 /// ACC-8.
+// Covers: ACC-8
 #[test]
 fn a_full_table_evicts_the_block_that_was_charged_longest_ago() {
     let mut stage = alone(computer());
@@ -220,6 +232,7 @@ fn a_full_table_evicts_the_block_that_was_charged_longest_ago() {
 }
 
 /// ACC-13, CUS-4.
+// Covers: ACC-13
 #[test]
 fn a_sender_also_asks_its_deepest_debtor_unless_that_is_exempt() {
     for (service, other_debt, asked) in [(3, 8_192, &[90][..]), (2, 8_192, &[91]), (0, 4_096, &[])]
@@ -291,6 +304,7 @@ fn only_a_newcomer_makes_a_guardian() {
 }
 
 /// ACC-16.
+// Covers: ACC-16
 #[test]
 fn a_node_of_any_class_becomes_a_relay_by_relaying() {
     for service in 0..=4 {

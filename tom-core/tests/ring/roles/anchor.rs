@@ -67,6 +67,7 @@ fn read(stage: &mut Stage) -> (AnchorReport, u64) {
 }
 
 /// PRS-4, MRT-3.
+// Covers: PRS-4
 #[test]
 fn a_node_claims_at_its_homes_at_once_and_then_hourly() {
     let mut stage = with_homes(client());
@@ -95,6 +96,7 @@ fn a_node_claims_at_its_homes_at_once_and_then_hourly() {
 }
 
 /// PRS-4.
+// Covers: PRS-4
 #[test]
 fn a_new_anchor_goes_to_all_observers_and_is_repeated_until_a_home_shows_it() {
     let mut stage = alone(client()).in_ring();
@@ -112,6 +114,7 @@ fn a_new_anchor_goes_to_all_observers_and_is_repeated_until_a_home_shows_it() {
 }
 
 /// PRS-4, PRS-5.
+// Covers: PRS-4, PRS-5
 #[test]
 fn a_node_adopts_its_own_later_anchor() {
     let mut stage = with_homes(client().durable(true));
@@ -178,6 +181,7 @@ fn an_anchor_is_signed_only_once_it_is_stored_and_its_version_is_never_reused() 
 }
 
 /// PRS-5, PRS-6.
+// Covers: PRS-5
 #[test]
 fn a_version_that_proves_to_be_taken_while_it_is_stored_is_not_signed() {
     let mut stage = with_homes(client().durable(true));
@@ -191,6 +195,7 @@ fn a_version_that_proves_to_be_taken_while_it_is_stored_is_not_signed() {
 }
 
 /// PRS-5, PRS-6.
+// Covers: PRS-5
 #[test]
 fn a_restart_does_not_revive_a_version_that_proved_to_be_taken() {
     let mut stage = with_homes(client().durable(true));
@@ -219,6 +224,7 @@ fn the_last_version_has_no_successor() {
 }
 
 /// PRS-13, PRS-14.
+// Covers: PRS-13, PRS-14
 #[test]
 fn a_reader_asks_eight_observers_and_one_is_enough_for_the_latest_version() {
     let mut stage = reader();
@@ -240,6 +246,7 @@ fn a_reader_asks_eight_observers_and_one_is_enough_for_the_latest_version() {
 }
 
 /// PRS-13.
+// Covers: PRS-13
 #[test]
 fn a_silent_or_misplaced_observer_gives_way_to_the_next() {
     let mut stage = reader();
@@ -251,6 +258,7 @@ fn a_silent_or_misplaced_observer_gives_way_to_the_next() {
 }
 
 /// PRS-13.
+// Covers: PRS-13
 #[test]
 fn a_reading_among_silent_members_ends() {
     let mut stage = Stage::sized(client(), small().links(64)).in_ring();
@@ -260,6 +268,7 @@ fn a_reading_among_silent_members_ends() {
 }
 
 /// PRS-13.
+// Covers: PRS-13
 #[test]
 fn a_reader_that_observes_counts_itself_unless_it_is_cut_off() {
     for (observes, answered) in [(true, 3), (false, 0)] {
@@ -271,6 +280,7 @@ fn a_reader_that_observes_counts_itself_unless_it_is_cut_off() {
 }
 
 /// PRS-14.
+// Covers: PRS-14
 #[test]
 fn a_reader_that_finds_two_states_tells_the_observers_without_evidence() {
     let claims = [1, 1, 2].map(|state| claim(70, TODAY, 1, state));
@@ -309,6 +319,7 @@ fn eight_readings_run_at_once_and_the_oldest_report_makes_room() {
 }
 
 /// PRS-3.
+// Covers: PRS-3
 #[test]
 fn anchors_need_the_open_network_and_wall_time() {
     let mut village = crate::common::Village::of(1, 1);

@@ -62,6 +62,7 @@ fn is_named(stage: &mut Stage, leaf: Who) -> bool {
 }
 
 /// AUD-1, AUD-2.
+// Covers: AUD-1, AUD-2
 #[test]
 fn each_leaf_is_audited_by_a_signed_order_that_avoids_it() {
     let mut stage = alone(computer());
@@ -86,6 +87,7 @@ fn each_leaf_is_audited_by_a_signed_order_that_avoids_it() {
 }
 
 /// AUD-2, AUD-8.
+// Covers: AUD-2, AUD-8
 #[test]
 fn neither_a_small_ring_nor_a_client_audits() {
     let mut tiny = alone(computer());
@@ -100,6 +102,7 @@ fn neither_a_small_ring_nor_a_client_audits() {
 }
 
 /// AUD-2, AUD-3.
+// Covers: AUD-2, AUD-3
 #[test]
 fn failures_are_audited_again_within_six_epochs_and_a_pass_after_a_day() {
     let mut stage = ring();
@@ -111,6 +114,7 @@ fn failures_are_audited_again_within_six_epochs_and_a_pass_after_a_day() {
 }
 
 /// AUD-3.
+// Covers: AUD-3
 #[test]
 fn orders_without_a_verdict_slow_down_and_harm_nobody() {
     let mut stage = ring();
@@ -123,6 +127,7 @@ fn orders_without_a_verdict_slow_down_and_harm_nobody() {
 }
 
 /// AUD-4.
+// Covers: AUD-4
 #[test]
 fn only_the_first_verdict_on_the_latest_order_counts() {
     let mut stage = ring();
@@ -134,6 +139,7 @@ fn only_the_first_verdict_on_the_latest_order_counts() {
 }
 
 /// AUD-4.
+// Covers: AUD-4
 #[test]
 fn a_leaf_cannot_bring_its_own_pass() {
     let mut stage = ring();
@@ -168,6 +174,7 @@ fn after_three_failures_in_a_row_a_leaf_is_not_named_until_it_passes() {
 }
 
 /// AUD-6.
+// Covers: AUD-6
 #[test]
 fn a_new_key_inherits_the_failures_of_its_sector_for_a_day() {
     for (away, named) in [(23 * HOUR, false), (25 * HOUR, true)] {
@@ -198,6 +205,7 @@ fn a_new_key_inherits_the_failures_of_its_sector_for_a_day() {
 }
 
 /// AUD-6.
+// Covers: AUD-6
 #[test]
 fn more_leaves_than_are_remembered_do_not_clear_one_that_stays() {
     let mut stage = messages::nearest_to_one();
@@ -251,6 +259,7 @@ fn agree(stage: &mut Stage, member: Who) -> Request {
 }
 
 /// AUD-1.
+// Covers: AUD-1
 #[test]
 fn orders_and_verdicts_do_not_count_on_a_bare_link() {
     let mut stage = ring();
@@ -314,6 +323,7 @@ fn a_stale_misdirected_or_forged_order_is_dropped() {
 }
 
 /// AUD-8, ACC-15.
+// Covers: AUD-8
 #[test]
 fn a_validator_audits_only_strangers_one_at_a_time_and_four_in_a_burst() {
     let mut stage = ring();
@@ -333,6 +343,7 @@ fn a_validator_audits_only_strangers_one_at_a_time_and_four_in_a_burst() {
 }
 
 /// AUD-1, AUD-9, AUD-10.
+// Covers: AUD-1, AUD-9, AUD-10
 #[test]
 fn a_validator_probes_like_any_neighbour_reports_and_leaves() {
     for (conduct, passed) in [(Conduct::Honest, true), (Conduct::Swallows, false)] {
@@ -362,6 +373,7 @@ fn a_validator_probes_like_any_neighbour_reports_and_leaves() {
 }
 
 /// AUD-9.
+// Covers: AUD-9
 #[test]
 fn a_member_that_refuses_ask_is_asked_with_need() {
     let mut stage = ring();
@@ -375,6 +387,7 @@ fn a_member_that_refuses_ask_is_asked_with_need() {
 }
 
 /// AUD-10.
+// Covers: AUD-10
 #[test]
 fn a_member_that_is_or_goes_offline_gets_no_verdict() {
     for links in [false, true] {

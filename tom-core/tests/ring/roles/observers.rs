@@ -47,6 +47,7 @@ fn vote(stage: &mut Stage, from: Who, ago: u16, days: u16) -> (u16, u16) {
 }
 
 /// PRS-2.
+// Covers: PRS-2
 #[test]
 fn questions_count_as_requests_and_entries_as_peer_records() {
     let mut stage = ring();
@@ -67,6 +68,7 @@ fn questions_count_as_requests_and_entries_as_peer_records() {
 }
 
 /// PRS-3.
+// Covers: PRS-3
 #[test]
 fn one_bad_claim_spoils_its_frame() {
     let mut stage = ring();
@@ -107,6 +109,7 @@ fn one_bad_claim_spoils_its_frame() {
 }
 
 /// PRS-7.
+// Covers: PRS-7
 #[test]
 fn a_member_observes_four_sectors_on_each_side_or_all_of_a_small_ring() {
     let mut stage = messages::nearest_to_one();
@@ -217,6 +220,7 @@ fn after_an_hour_it_takes_three_leaves() {
 }
 
 /// PRS-11.
+// Covers: PRS-11
 #[test]
 fn a_change_goes_to_the_leaves_that_lack_it() {
     let mut stage = ring();
@@ -239,6 +243,7 @@ fn a_change_goes_to_the_leaves_that_lack_it() {
 }
 
 /// PRS-11.
+// Covers: PRS-11
 #[test]
 fn a_new_leaf_gets_all_entries_four_at_a_time_and_again_after_six_hours() {
     let mut stage = small_ring(32);
@@ -262,6 +267,7 @@ fn a_new_leaf_gets_all_entries_four_at_a_time_and_again_after_six_hours() {
 }
 
 /// PRS-11.
+// Covers: PRS-11
 #[test]
 fn a_new_leaf_gets_what_it_already_has_only_after_six_hours() {
     let mut stage = small_ring(32);
@@ -288,6 +294,7 @@ fn a_new_leaf_gets_what_it_already_has_only_after_six_hours() {
 }
 
 /// PRS-12.
+// Covers: PRS-12
 #[test]
 fn evidence_and_entries_are_forgotten_after_forty_days() {
     let mut stage = alone(durable()).in_ring();
@@ -308,6 +315,7 @@ fn evidence_and_entries_are_forgotten_after_forty_days() {
 }
 
 /// PRS-12.
+// Covers: PRS-12
 #[test]
 fn an_entry_that_is_no_longer_observed_goes_after_six_hours_or_when_room_is_short() {
     let mut stage = small_ring(8);
@@ -324,6 +332,7 @@ fn an_entry_that_is_no_longer_observed_goes_after_six_hours_or_when_room_is_shor
 }
 
 /// PRS-12.
+// Covers: PRS-12
 #[test]
 fn in_a_table_that_is_half_full_a_block_gets_a_sixteenth() {
     let mut stage = small_ring(32);
@@ -344,6 +353,7 @@ fn in_a_table_that_is_half_full_a_block_gets_a_sixteenth() {
 }
 
 /// PRS-12.
+// Covers: PRS-12
 #[test]
 fn a_full_table_evicts_only_older_entries_of_one_day() {
     let mut stage = small_ring(8);
@@ -366,6 +376,7 @@ fn a_full_table_evicts_only_older_entries_of_one_day() {
 }
 
 /// PRS-12.
+// Covers: PRS-12
 #[test]
 fn on_its_first_day_only_an_entry_with_an_anchor_outlives_a_restart() {
     let mut stage = alone(durable()).in_ring();
@@ -382,6 +393,7 @@ fn on_its_first_day_only_an_entry_with_an_anchor_outlives_a_restart() {
 }
 
 /// PRS-12.
+// Covers: PRS-12
 #[test]
 fn an_entry_that_could_not_be_written_is_served_and_written_at_its_next_change() {
     let mut stage = alone(durable()).in_ring();
@@ -412,6 +424,7 @@ fn an_observer_that_is_off_at_night_remembers_the_first_day() {
 }
 
 /// MRT-4.
+// Covers: MRT-4
 #[test]
 fn an_entry_of_two_days_outlives_a_restart() {
     let mut stage = alone(durable()).in_ring();

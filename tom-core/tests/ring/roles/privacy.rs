@@ -23,6 +23,7 @@ fn said(stage: &Stage, but: &[u8]) -> Vec<(u64, Who, Vec<u8>)> {
 }
 
 /// ACC-9.
+// Covers: ACC-9
 #[test]
 fn a_relays_records_and_frames_are_the_same_whoever_wrote_to_whom() {
     let [one, other] = [[40, 50], [50, 40]].map(|recipients| {
@@ -40,6 +41,7 @@ fn a_relays_records_and_frames_are_the_same_whoever_wrote_to_whom() {
 }
 
 /// ACC-9, PRS-12.
+// Covers: ACC-9, PRS-12
 #[test]
 fn no_record_holds_an_address_or_tells_who_handed_something_over() {
     let mut stage = ring_with(&[(90, 0, 0)]);
@@ -77,6 +79,7 @@ fn no_record_holds_an_address_or_tells_who_handed_something_over() {
 }
 
 /// PRS-1.
+// Covers: PRS-1
 #[test]
 fn a_node_with_evidence_against_it_is_treated_exactly_like_one_without() {
     let [clean, accused] = [1, 2].map(|second_state| {
@@ -118,6 +121,7 @@ fn a_node_with_evidence_against_it_is_treated_exactly_like_one_without() {
 }
 
 /// ACC-9, PRS-6, PRS-11, PRS-13.
+// Covers: ACC-9, PRS-11, PRS-13
 #[test]
 fn real_nodes_keep_an_anchor_and_mail_without_naming_a_reader_or_a_sender() {
     let (sender, owner, mut village) = (10, 11, Village::new(1));

@@ -50,6 +50,7 @@ fn refused(stage: &Stage) -> Vec<(Who, Reference)> {
 }
 
 /// ACC-10.
+// Covers: ACC-10
 #[test]
 fn the_deepest_debt_costs_nothing_while_there_is_room() {
     let mut stage = jammed(&[(90, 1 << 31, 0)]);
@@ -248,6 +249,7 @@ fn a_resp_waits_only_in_a_table_that_is_at_most_half_full() {
 }
 
 /// ACC-24.
+// Covers: ACC-24
 #[test]
 fn all_blocks_together_get_a_quarter_of_what_one_known_neighbour_gets() {
     let mut stage = jammed(&EQUALS);
@@ -261,6 +263,7 @@ fn all_blocks_together_get_a_quarter_of_what_one_known_neighbour_gets() {
 }
 
 /// ACC-23.
+// Covers: ACC-23
 #[test]
 fn an_overloaded_relay_gives_a_flooding_block_no_receipts() {
     let mut stage = jammed(&EQUALS);
@@ -286,6 +289,7 @@ fn an_overloaded_relay_gives_a_flooding_block_no_receipts() {
 }
 
 /// ACC-25.
+// Covers: ACC-25
 #[test]
 fn at_an_overloaded_relay_a_block_that_writes_little_goes_first() {
     for (flood, first) in [(30, 1), (300, 2)] {
@@ -301,6 +305,7 @@ fn at_an_overloaded_relay_a_block_that_writes_little_goes_first() {
 }
 
 /// ACC-26.
+// Covers: ACC-26
 #[test]
 fn a_flood_gets_no_answer_to_its_pings_until_it_ends() {
     let mut stage = jammed(&EQUALS);
@@ -342,6 +347,7 @@ fn a_link_that_only_asks_shares_the_fate_of_its_block() {
 }
 
 /// ACC-27.
+// Covers: ACC-27
 #[test]
 fn a_crowd_silences_all_newcomers_only_until_its_blocks_are_known() {
     let mut stage = jam(ring_with_links(&EQUALS, 64));
@@ -370,6 +376,7 @@ fn a_crowd_silences_all_newcomers_only_until_its_blocks_are_known() {
 }
 
 /// FLW-29.
+// Covers: FLW-29
 #[test]
 fn a_flood_of_copies_takes_no_way_back_from_another_link() {
     for (giver, flood) in [(CLIENT, &[90][..]), (90, &[CLIENT, -1, 1])] {

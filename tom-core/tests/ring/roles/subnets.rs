@@ -45,6 +45,7 @@ fn behind_nat(service: u8) -> Stage {
 }
 
 /// ACC-20.
+// Covers: ACC-20
 #[test]
 fn a_subnet_forms_at_session_counter_eight() {
     let mut stage = behind_nat(3);
@@ -60,6 +61,7 @@ fn a_subnet_forms_at_session_counter_eight() {
 }
 
 /// ACC-20.
+// Covers: ACC-20
 #[test]
 fn a_node_that_serves_joins_no_subnet() {
     let mut stage = ring();
@@ -68,6 +70,7 @@ fn a_node_that_serves_joins_no_subnet() {
 }
 
 /// ACC-20.
+// Covers: ACC-20
 #[test]
 fn a_computer_joins_two_subnets_and_a_phone_one_until_one_is_idle() {
     for (service, second) in [(3, true), (2, false)] {
@@ -83,6 +86,7 @@ fn a_computer_joins_two_subnets_and_a_phone_one_until_one_is_idle() {
 }
 
 /// ACC-21.
+// Covers: ACC-21
 #[test]
 fn a_full_subnet_splits_unless_the_other_home_is_full_too() {
     let mut stage = behind_nat(3);
@@ -106,6 +110,7 @@ fn a_full_subnet_splits_unless_the_other_home_is_full_too() {
 }
 
 /// ACC-22.
+// Covers: ACC-22
 #[test]
 fn a_subnet_dissolves_a_day_after_its_last_proof() {
     let mut stage = behind_nat(3);
@@ -122,6 +127,7 @@ fn a_subnet_dissolves_a_day_after_its_last_proof() {
 }
 
 /// ACC-22.
+// Covers: ACC-22
 #[test]
 fn the_link_to_a_subnet_is_not_dialled_again() {
     let mut stage = behind_nat(3);

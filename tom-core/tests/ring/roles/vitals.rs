@@ -17,6 +17,7 @@ fn sample(stage: &mut Stage, to: Who, takes: u64) {
 }
 
 /// ACC-17.
+// Covers: ACC-17
 #[test]
 fn neighbours_get_vitals_at_once_and_then_every_epoch() {
     let mut stage = alone(client());
@@ -34,6 +35,7 @@ fn neighbours_get_vitals_at_once_and_then_every_epoch() {
 }
 
 /// ACC-14, ACC-17.
+// Covers: ACC-14, ACC-17
 #[test]
 fn the_standing_is_the_lower_median_with_one_voice_for_each_block() {
     let mut stage = ring();
@@ -55,6 +57,7 @@ fn the_standing_is_the_lower_median_with_one_voice_for_each_block() {
 }
 
 /// ACC-18.
+// Covers: ACC-18
 #[test]
 fn a_sign_needs_four_samples_and_loses_four_an_hour() {
     let mut stage = ring();
@@ -69,6 +72,7 @@ fn a_sign_needs_four_samples_and_loses_four_an_hour() {
 }
 
 /// ACC-18.
+// Covers: ACC-18
 #[test]
 fn only_the_latest_32_samples_count_and_sessions_say_nothing_of_the_delay() {
     let mut stage = ring();
@@ -85,6 +89,7 @@ fn only_the_latest_32_samples_count_and_sessions_say_nothing_of_the_delay() {
 }
 
 /// ACC-18.
+// Covers: ACC-18
 #[test]
 fn lost_members_are_counted_and_lost_clients_are_not() {
     let mut stage = ring();
@@ -98,6 +103,7 @@ fn lost_members_are_counted_and_lost_clients_are_not() {
 }
 
 /// ACC-19.
+// Covers: ACC-19
 #[test]
 fn sixteen_samples_of_its_own_replace_what_a_node_hears() {
     let mut stage = ring();
@@ -110,6 +116,7 @@ fn sixteen_samples_of_its_own_replace_what_a_node_hears() {
 }
 
 /// ACC-19.
+// Covers: ACC-19
 #[test]
 fn the_delay_sets_the_first_retry_within_limits() {
     let waits = [0, 6, 25, 63, 254].map(|delay| {
@@ -126,6 +133,7 @@ fn the_delay_sets_the_first_retry_within_limits() {
 }
 
 /// ACC-19.
+// Covers: ACC-19
 #[test]
 fn slow_messages_bring_more_probes_and_long_links() {
     let [calm, strained] = [15, 14].map(|prompt| {
@@ -145,6 +153,7 @@ fn slow_messages_bring_more_probes_and_long_links() {
 }
 
 /// ACC-19, CUS-4.
+// Covers: ACC-19
 #[test]
 fn losses_bring_more_holders_nearest_first() {
     for (lost, more) in [(3, 0), (4, 1), (6, 2), (8, 3), (16, 3)] {

@@ -25,6 +25,7 @@ fn restored(peers: &[Who], debt_digits: u8, work: u8, away: u64) -> Stage {
     stage
 }
 
+// Covers: ACC-28
 #[test]
 fn routine_relay_probes_earn_most_of_the_allowance_and_a_restart_keeps_it() {
     let mut stage = ring_with(&[]);
@@ -66,6 +67,7 @@ fn a_lost_relay_probe_earns_nothing() {
     }
 }
 
+// Covers: ACC-28
 #[test]
 fn a_repeated_proof_earns_no_second_hour() {
     let mut stage = restored(&[70], 0, 0, 0).in_ring();
@@ -97,6 +99,7 @@ fn holding_the_hosts_mail_is_work() {
     }
 }
 
+// Covers: ACC-28
 #[test]
 fn in_a_small_ring_the_hosts_own_messages_stand_in_for_relay_probes() {
     for (recipient, earned) in [(70, 15), (1, 0)] {

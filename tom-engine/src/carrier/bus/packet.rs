@@ -100,6 +100,7 @@ mod tests {
     use super::*;
 
     /// The example in carriers, "A bus".
+    // Covers: CAR-30
     #[test]
     fn the_example_of_the_specification_is_read_and_written() {
         let header = Header {

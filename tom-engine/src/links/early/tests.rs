@@ -58,12 +58,14 @@ fn events(engine: &mut TestEngine) -> Vec<Event> {
         .collect()
 }
 
+// Covers: QLK-8
 #[test]
 fn only_envelopes_cross_an_early_link() {
     let mixed = [HELLO, ENVELOPE, NEIGHBOUR, ENVELOPE, &ENVELOPE[..4]].concat();
     assert_eq!(envelopes(&mixed), ENVELOPE.repeat(2));
 }
 
+// Covers: QLK-8
 #[test]
 fn a_hello_counts_only_once_the_link_is_proven() {
     let engine = &mut engine(2);
@@ -77,6 +79,7 @@ fn a_hello_counts_only_once_the_link_is_proven() {
     assert!(greets(engine));
 }
 
+// Covers: QLK-9
 #[test]
 fn an_early_link_displaces_none_and_yields_to_a_proven_one() {
     let engine = &mut engine(2);

@@ -76,6 +76,7 @@ fn play(
     played
 }
 
+// Covers: NLK-43, NLK-44, NLK-45, NLK-46, NLK-47, NLK-48
 #[test]
 fn the_vectors_for_long_frames_pass() {
     let path = concat!(
@@ -156,6 +157,7 @@ fn first_of_two(id: u16, bytes: &[u8]) -> Fragment<'_> {
     }
 }
 
+// Covers: NLK-47
 #[test]
 fn incomplete_datagrams_are_bounded_and_no_link_takes_the_room_of_another() {
     let mut fragments = Fragments::default();
@@ -180,6 +182,7 @@ fn incomplete_datagrams_are_bounded_and_no_link_takes_the_room_of_another() {
     assert_eq!(fragments.inbound.len(), CAPACITY);
 }
 
+// Covers: NLK-45
 #[test]
 fn a_datagram_longer_than_any_frame_is_dropped() {
     let (mut fragments, half) = (Fragments::default(), [1; 40_000]);

@@ -142,6 +142,7 @@ mod tests {
     use super::*;
 
     /// The examples in link-noise, "Long frames".
+    // Covers: NLK-44
     #[test]
     fn the_examples_of_the_specification_are_read_and_written() {
         let (id, round) = (0x0102, 1);
@@ -184,6 +185,7 @@ mod tests {
         }
     }
 
+    // Covers: NLK-43
     #[test]
     fn a_hello_is_changed_wherever_it_stands() {
         let (ping, hello) = (&[8, 2, 0, 1, 0][..], &[1, 6, 0, 1, 3, 0xe7, 0x09, 0, 0][..]);

@@ -86,6 +86,7 @@ fn a_knock_has_the_bytes_of_its_vector() {
     }
 }
 
+// Covers: RDV-2
 #[test]
 fn a_false_record_is_ignored() {
     for vector in vectors("ignored") {
@@ -99,6 +100,7 @@ fn a_false_record_is_ignored() {
     }
 }
 
+// Covers: RDV-14
 #[test]
 fn a_slot_has_the_key_of_its_vector() {
     for vector in vectors("items") {
@@ -107,6 +109,7 @@ fn a_slot_has_the_key_of_its_vector() {
     }
 }
 
+// Covers: INV-1, INV-2
 #[test]
 fn an_invite_reads_as_its_vector_says() {
     for vector in vectors("invites") {

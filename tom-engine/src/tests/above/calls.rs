@@ -42,6 +42,7 @@ fn a_call_in_a_session_takes_one_round_trip() {
     assert_eq!(net.now.since(began), DELAY.times(4));
 }
 
+// Covers: SRV-2
 #[test]
 fn the_longest_request_is_handed_over_whole_despite_loss_and_a_node_can_call_itself() {
     let (mut net, bytes) = (served(), noise(MAX_CHUNK));
@@ -52,6 +53,7 @@ fn the_longest_request_is_handed_over_whole_despite_loss_and_a_node_can_call_its
     net.refuses(1, call(&noise(MAX_CHUNK + 1)), "connect a stream");
 }
 
+// Covers: SRV-1, STR-8
 #[test]
 fn a_closed_service_and_a_missing_one_are_refused_alike() {
     let mut net = served();
@@ -64,6 +66,7 @@ fn a_closed_service_and_a_missing_one_are_refused_alike() {
     assert!(!net.is_called());
 }
 
+// Covers: STR-9
 #[test]
 fn a_call_that_nobody_takes_in_time_never_runs() {
     let mut net = served();
@@ -73,6 +76,7 @@ fn a_call_that_nobody_takes_in_time_never_runs() {
     assert!(!net.is_called());
 }
 
+// Covers: SRV-3, SRV-4, STR-7
 #[test]
 fn a_call_that_has_run_is_unknown_after_a_restart_and_runs_again_only_if_idempotent() {
     for idempotent in [false, true] {
@@ -93,6 +97,7 @@ fn a_call_that_has_run_is_unknown_after_a_restart_and_runs_again_only_if_idempot
     }
 }
 
+// Covers: STR-3, STR-4, STR-5, STR-6
 #[test]
 fn a_call_after_the_providers_restart_gets_a_new_token_and_runs_once() {
     let mut net = served();
@@ -103,6 +108,7 @@ fn a_call_after_the_providers_restart_gets_a_new_token_and_runs_once() {
     assert!(!net.is_called());
 }
 
+// Covers: STR-10
 #[test]
 fn calls_run_once_each_although_their_frames_are_lost_and_overtaken() {
     let mut net = served();
@@ -116,6 +122,7 @@ fn calls_run_once_each_although_their_frames_are_lost_and_overtaken() {
     assert!(!net.is_called());
 }
 
+// Covers: SRV-5
 #[test]
 fn a_silent_or_refusing_provider_is_passed_over_within_a_second() {
     let mut net = served();
@@ -163,6 +170,7 @@ fn find(net: &mut Net, name: &str, tags: &[&str]) -> Vec<Address> {
     found
 }
 
+// Covers: SRV-12, SRV-13, SRV-23
 #[test]
 fn providers_are_found_by_name_and_tags_until_they_withdraw_or_stay_away() {
     let mut net = ring();
@@ -183,6 +191,7 @@ fn providers_are_found_by_name_and_tags_until_they_withdraw_or_stay_away() {
     assert_eq!(find(&mut net, "echo", &[]), []);
 }
 
+// Covers: SRV-14
 #[test]
 fn an_owned_name_lists_only_those_whom_its_owner_has_allowed() {
     let (mut net, name) = (ring(), format!("echo@{}", address(1)));
@@ -210,6 +219,7 @@ fn an_owned_name_lists_only_those_whom_its_owner_has_allowed() {
     assert_eq!(find(&mut net, "echo", &[]), [address(4)]);
 }
 
+// Covers: SRV-22
 #[test]
 fn a_stream_that_a_provider_refuses_goes_to_the_next() {
     let mut net = served();
@@ -262,6 +272,7 @@ fn a_service_without_calls_refuses_them_and_takes_streams() {
     assert!(reply_of!(Accepted, net.finish(4, accept)).request.is_none());
 }
 
+// Covers: SRV-23
 #[test]
 fn a_node_that_is_about_to_stop_leaves_the_directory() {
     let mut net = ring();
@@ -323,6 +334,7 @@ fn the_living_workers_share_the_calls_of_dead_ones_that_are_still_listed() {
     }
 }
 
+// Covers: SRV-27
 #[test]
 fn an_idempotent_call_leaves_a_dead_worker_in_time_and_stays_with_a_slow_one() {
     for dies in [true, false] {

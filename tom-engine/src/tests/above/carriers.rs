@@ -240,6 +240,7 @@ fn check_line(name: &str, model: Model, least_share: u64) {
     assert!(shares.iter().all(|share| *share >= least_share));
 }
 
+// Covers: CAR-5, CAR-7, CAR-10
 #[test]
 fn a_serial_line_carries_everything() {
     check_line("9,600 baud", serial(), 85);
@@ -264,6 +265,7 @@ fn a_line_whose_speed_nobody_knows_is_measured() {
     check_line("the same, without its speed", model, 85);
 }
 
+// Covers: CAR-2, CAR-3
 #[test]
 fn bluetooth_with_short_packets_carries_everything() {
     check_line("Bluetooth of 20 bytes", bluetooth(20), 85);
@@ -274,11 +276,13 @@ fn bluetooth_with_long_packets_carries_everything() {
     check_line("Bluetooth of 244 bytes", bluetooth(244), 85);
 }
 
+// Covers: CAR-13, CAR-14
 #[test]
 fn bit_errors_cost_less_than_half_of_a_line() {
     check_line("one wrong bit in 10,000", noisy_serial(), 50);
 }
 
+// Covers: CAR-13, CAR-14
 #[test]
 fn a_broker_may_lose_repeat_and_reorder_packets() {
     let model = Model {
@@ -335,6 +339,7 @@ fn a_metered_carrier_with_a_round_trip_of_30_s_is_thrifty() {
     check_metered(30);
 }
 
+// Covers: CAR-8, CAR-16, CAR-17, CAR-22
 #[test]
 fn a_metered_carrier_with_a_round_trip_of_10_min_is_thrifty() {
     check_metered(600);
@@ -352,6 +357,7 @@ fn bus(seed: u8, nodes: impl Iterator<Item = u8> + Clone) -> Lab {
     lab
 }
 
+// Covers: CAR-28
 #[test]
 fn sixteen_nodes_that_start_together_share_a_bus() {
     let times = SEEDS.map(|seed| {
@@ -385,6 +391,7 @@ fn a_node_on_a_bus_talks_with_one_beyond_its_gateway() {
     lab.prove((GUEST, FAR), 20, 120);
 }
 
+// Covers: CAR-15, CAR-24, CAR-25, CAR-26, CAR-27
 #[test]
 fn the_timers_of_a_far_node_follow_its_peers_slow_hop() {
     for (model, secs) in [
@@ -444,6 +451,7 @@ fn a_lie_about_a_slow_hop_delays_the_failure_of_a_call_by_under_four_hours() {
     lab.net.run_until(3 * HOUR, |net| net.has_reply(FAR, call));
 }
 
+// Covers: CAR-29
 #[test]
 fn the_invite_of_a_node_behind_a_line_leads_to_its_gateway() {
     let mut lab = Lab::line(0, serial());
@@ -485,6 +493,7 @@ fn a_required_key_is_fetched_over_a_round_trip_of_10_min() {
     }
 }
 
+// Covers: CAR-20, CAR-21, CAR-23
 #[test]
 fn a_line_stands_by_beside_udp_and_takes_over_when_that_fails() {
     for line_comes_first in [false, true] {
@@ -511,6 +520,7 @@ fn a_line_stands_by_beside_udp_and_takes_over_when_that_fails() {
     }
 }
 
+// Covers: CAR-20, CAR-21, CAR-23
 #[test]
 fn a_line_carries_transit_only_if_it_is_the_only_way() {
     const BEYOND: u8 = 5;
@@ -526,6 +536,7 @@ fn a_line_carries_transit_only_if_it_is_the_only_way() {
     assert!(lab.cost(|lab| lab.prove((FAR, BEYOND), 1_000, 5)) < 200);
 }
 
+// Covers: CAR-18
 #[test]
 fn a_file_goes_on_after_an_outage() {
     for (model, outage) in [(serial(), 20), (serial(), HOUR), (satellite(30), HOUR)] {
@@ -539,6 +550,7 @@ fn a_file_goes_on_after_an_outage() {
     }
 }
 
+// Covers: CAR-19
 #[test]
 fn a_node_that_stops_ends_its_link_at_once() {
     let mut lab = Lab::line(0, satellite(30));
@@ -549,6 +561,7 @@ fn a_node_that_stops_ends_its_link_at_once() {
     lab.net.run_until(20, is_alone);
 }
 
+// Covers: CAR-1, CAR-4
 #[test]
 fn noise_and_forged_knocks_end_no_link() {
     for model in [serial(), bluetooth(20)] {
@@ -570,6 +583,7 @@ fn noise_and_forged_knocks_end_no_link() {
     }
 }
 
+// Covers: CAR-6
 #[test]
 fn only_the_named_peer_gets_a_link_and_its_silence_is_reported() {
     let mut lab = Lab::new(0);

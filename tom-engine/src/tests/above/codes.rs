@@ -83,6 +83,7 @@ fn a_refused_pull_fails_if_no_cancel_comes() {
 }
 
 /// FIL-13, FIL-14.
+// Covers: FIL-13, FIL-14
 #[test]
 fn paths_are_offered_in_their_order_and_each_says_how_many_follow() {
     let mut net = star([1, 3]);

@@ -78,6 +78,7 @@ impl Host {
     }
 }
 
+// Covers: SRV-18
 #[test]
 fn after_a_restore_earlier_grants_are_shut_until_they_are_confirmed() {
     let mut net = star([1, 3, 4, 5]);
@@ -107,6 +108,7 @@ fn after_a_restore_earlier_grants_are_shut_until_they_are_confirmed() {
     assert_eq!(admitted, [true, true, false, false]);
 }
 
+// Covers: SRV-18
 #[test]
 fn a_confirmation_opens_nothing_that_was_passed_on() {
     let mut net = star([1, 3, 4]);
@@ -145,6 +147,7 @@ fn the_grants_of_a_services_owner_are_shut_too_unless_they_must_be_newer() {
     assert!(net.is_admitted(1, &earlier));
 }
 
+// Covers: SRV-19
 #[test]
 fn a_node_without_stored_mail_keeps_its_decisions_and_shuts_what_it_has_forgotten() {
     let mut net = star([1, 4]);
@@ -167,6 +170,7 @@ fn a_node_without_stored_mail_keeps_its_decisions_and_shuts_what_it_has_forgotte
 }
 
 /// DRV-44.
+// Covers: DRV-44
 #[test]
 fn a_node_without_stored_mail_proves_a_revocation_only_once_it_has_stored_it() {
     let mut net = star([1, 4]);
@@ -205,6 +209,7 @@ fn a_restored_owner_has_her_group_and_catches_up() {
     assert!(!party.read(12).contains(&"here again".into()));
 }
 
+// Covers: DRV-38
 #[test]
 fn a_clock_that_jumps_ahead_erases_nothing_even_across_a_restart() {
     for restarts in [false, true] {
@@ -325,6 +330,7 @@ impl SlowDisk {
     }
 }
 
+// Covers: DRV-34
 #[test]
 fn no_reply_leaves_before_its_records_are_stored_or_removed() {
     let mut node = SlowDisk::new();

@@ -39,6 +39,7 @@ impl Net {
     }
 }
 
+// Covers: FIL-10
 #[test]
 fn a_failure_at_the_recipient_reaches_the_sender_without_the_chosen_folder() {
     let mut net = offered();
@@ -61,6 +62,7 @@ fn a_failure_at_the_recipient_reaches_the_sender_without_the_chosen_folder() {
     assert_eq!(net.transfers(1)[0].error, None);
 }
 
+// Covers: FIL-10
 #[test]
 fn a_path_that_is_sent_again_after_a_failure_is_on_offer_again() {
     let mut net = offered();
@@ -73,6 +75,7 @@ fn a_path_that_is_sent_again_after_a_failure_is_on_offer_again() {
     net.assert_delivered();
 }
 
+// Covers: FIL-11
 #[test]
 fn times_and_modes_arrive_also_after_a_restart_at_any_job() {
     let private = (0o600, Some(-5));
@@ -115,6 +118,7 @@ fn a_driver_that_knows_no_attributes_still_receives() {
     net.assert_delivered();
 }
 
+// Covers: FIL-12
 #[test]
 fn a_name_that_the_disk_cannot_hold_is_named_before_any_write_or_replaced_on_request() {
     for (names, words, renamed) in [
@@ -168,6 +172,7 @@ fn both_files_are_kept_on_request_and_a_restart_remembers_the_new_name() {
     assert_eq!(net.transfers(3)[0].path.as_deref(), Some("/in/box (2)"));
 }
 
+// Covers: FIL-12
 #[test]
 fn a_node_that_is_killed_after_the_last_rename_knows_its_own_file_by_the_bytes() {
     for (is_replaced, state) in [(false, State::Done), (true, State::Failed)] {

@@ -64,6 +64,7 @@ pub(super) fn offered() -> Net {
     net
 }
 
+// Covers: FIL-3, FIL-4
 #[test]
 fn a_folder_moves_only_once_it_is_asked_for_and_is_done_only_when_whole() {
     let mut net = offered();
@@ -74,6 +75,7 @@ fn a_folder_moves_only_once_it_is_asked_for_and_is_done_only_when_whole() {
     assert_eq!(net.files.written, BIG + 70_001);
 }
 
+// Covers: FIL-7
 #[test]
 fn a_transfer_resumes_after_a_restart_of_either_end() {
     let mut net = offered();
@@ -100,6 +102,7 @@ fn a_transfer_resumes_within_seconds_however_long_its_sender_was_away() {
     }
 }
 
+// Covers: FIL-3, FIL-4
 #[test]
 fn an_existing_name_and_a_full_disk_are_errors_that_lose_nothing() {
     let mut net = offered();
@@ -124,6 +127,7 @@ fn an_existing_name_and_a_full_disk_are_errors_that_lose_nothing() {
     assert!(net.files.written < 3 * BIG / 2, "{}", net.files.written);
 }
 
+// Covers: FIL-6
 #[test]
 fn a_changed_source_or_a_wrong_piece_stops_both_ends_and_what_was_right_is_kept() {
     for (version, why) in [(1, "changed"), (0, "does not match")] {
@@ -172,6 +176,7 @@ fn a_changed_source_or_a_wrong_piece_stops_both_ends_and_what_was_right_is_kept(
     }
 }
 
+// Covers: FIL-5
 #[test]
 fn a_transfer_is_served_only_to_its_recipient() {
     let mut net = offered();

@@ -88,6 +88,7 @@ fn an_owner_that_was_away_seals_no_log_before_it_has_heard_of_its_removals() {
     assert_eq!([OWNER, 13].map(|at| party.members(at)), [[10, 11, 13]; 2]);
 }
 
+// Covers: GRP-21
 #[test]
 fn an_admin_that_is_out_does_not_return_by_adding_itself() {
     let mut party = with_admin(&[]);

@@ -176,6 +176,7 @@ impl Town {
     }
 }
 
+// Covers: GWY-8
 #[test]
 fn a_guest_gets_its_mail_soon_after_twelve_hours_away() {
     for (way, seed) in each_way() {
@@ -196,6 +197,7 @@ fn a_guest_gets_its_mail_soon_after_twelve_hours_away() {
     }
 }
 
+// Covers: GWY-4, GWY-7
 #[test]
 fn a_friend_gets_the_mail_of_a_guest_that_has_switched_off() {
     for (way, seed) in each_way() {
@@ -244,6 +246,7 @@ fn the_last_member_is_still_the_gateway_of_a_new_line() {
     assert!(town.status(GATEWAY).gateway.is_none());
 }
 
+// Covers: GWY-5, GWY-6
 #[test]
 fn long_mail_for_an_absent_friend_crosses_a_satellite_once() {
     for seed in seeds() {
@@ -264,6 +267,7 @@ fn long_mail_for_an_absent_friend_crosses_a_satellite_once() {
     }
 }
 
+// Covers: GWY-4, GWY-7
 #[test]
 fn a_recall_reaches_the_gateways_copies() {
     for (way, seed) in each_way() {
@@ -304,6 +308,7 @@ fn a_guest_without_a_gateway_says_that_nobody_holds_its_mail() {
     assert_eq!(declines_mail(&mut town), [true, false]);
 }
 
+// Covers: GWY-4, GWY-7
 #[test]
 fn one_guest_does_not_crowd_out_the_mail_of_another() {
     let mut town = Town::of(0, 10..15);
@@ -330,6 +335,7 @@ fn one_guest_does_not_crowd_out_the_mail_of_another() {
     town.await_mail(FRIEND, b"mine", 120);
 }
 
+// Covers: GWY-9
 #[test]
 fn a_guest_takes_the_time_from_its_gateway() {
     for (way, seed) in each_way() {
@@ -346,6 +352,7 @@ fn a_guest_takes_the_time_from_its_gateway() {
     }
 }
 
+// Covers: GWY-9
 #[test]
 fn guests_have_no_vote_on_their_gateways_clock() {
     let mut town = Town::of(0, 10..15);
@@ -360,6 +367,7 @@ fn guests_have_no_vote_on_their_gateways_clock() {
     (GUEST..GUEST + 8).for_each(|guest| _ = town.prove(guest, FRIEND, 60));
 }
 
+// Covers: GWY-9
 #[test]
 fn a_gateways_wrong_time_destroys_no_mail() {
     let mut town = Town::of(0, 10..15);
@@ -386,6 +394,7 @@ fn a_gateways_wrong_time_destroys_no_mail() {
     town.0.run_until(60, |net| net.is_proven(GUEST, id));
 }
 
+// Covers: GWY-2, GWY-3, GWY-10, GWY-11, GWY-12
 #[test]
 fn guests_of_guests_are_reached_to_the_stated_depth() {
     let mut town = Town::of(0, MEMBERS);
@@ -435,6 +444,7 @@ fn strangers_reach_the_guests_of_a_closed_node() {
     town.await_mail(GUEST, b"held", 60);
 }
 
+// Covers: GWY-13
 #[test]
 fn a_guest_finds_a_service_and_is_found() {
     for (way, seed) in each_way() {
@@ -469,6 +479,7 @@ fn a_guest_on_a_bus_names_its_gateway_in_its_invite() {
     assert!(own.to_string().contains(&key(GATEWAY).to_string()));
 }
 
+// Covers: CAR-31, CAR-32, CAR-34
 #[test]
 fn a_stream_gets_half_of_a_bus_with_or_without_an_echo() {
     for (has_echo, seed) in [false, true]
@@ -501,6 +512,7 @@ fn a_stream_gets_half_of_a_bus_with_or_without_an_echo() {
     }
 }
 
+// Covers: CAR-31, CAR-32, CAR-34
 #[test]
 fn thirty_guests_link_with_the_gateway_of_their_bus() {
     let mut town = Town::of(0, 10..15);
@@ -551,6 +563,7 @@ fn pair(model: Model, at_gateway: Carrier) -> Town {
     town
 }
 
+// Covers: CAR-33
 #[test]
 fn a_message_renews_a_metered_link_whose_other_end_has_restarted() {
     for (from, to) in [(GUEST, SITE), (SITE, GUEST)] {
@@ -569,6 +582,7 @@ fn a_message_renews_a_metered_link_whose_other_end_has_restarted() {
     }
 }
 
+// Covers: CAR-33
 #[test]
 fn an_end_remembers_that_its_peer_is_metered() {
     let mut town = pair(
@@ -589,6 +603,7 @@ fn an_end_remembers_that_its_peer_is_metered() {
     assert!(sent(&mut town) <= 50);
 }
 
+// Covers: CAR-35
 #[test]
 fn the_status_tells_silence_garbage_and_an_echo_apart() {
     let garbled = Model {

@@ -27,6 +27,7 @@ fn passed_on() -> (Net, Hex, Hex) {
     (net, first, second)
 }
 
+// Covers: SRV-7
 #[test]
 fn a_grant_gives_its_holder_its_rights_until_it_expires() {
     let (mut net, first, second) = passed_on();
@@ -45,6 +46,7 @@ fn a_grant_gives_its_holder_its_rights_until_it_expires() {
     net.refuses(4, connect().grant(Some(second)), "expired");
 }
 
+// Covers: SRV-7
 #[test]
 fn no_widened_foreign_or_overlong_grant_passes() {
     let (mut net, Hex(first), _) = passed_on();
@@ -120,6 +122,7 @@ fn no_widened_foreign_or_overlong_grant_passes() {
     assert_eq!(wrong.map(&mut admit), [Some(Reason::NotAllowed); 6]);
 }
 
+// Covers: SRV-8, SRV-9
 #[test]
 fn a_revocation_by_any_signer_ends_streams_and_outlasts_a_restart() {
     for signer in [3, 1] {
@@ -150,6 +153,7 @@ fn revoking_at(net: &mut Net) -> Vec<Vec<Address>> {
     listed.into_iter().map(|grant| grant.revoking_at).collect()
 }
 
+// Covers: SRV-24
 #[test]
 fn a_revocation_is_listed_and_repeated_until_its_provider_has_proven_it() {
     for is_restored in [false, true] {
@@ -182,6 +186,7 @@ fn a_revocation_is_listed_and_repeated_until_its_provider_has_proven_it() {
     }
 }
 
+// Covers: SRV-24
 #[test]
 fn the_notices_that_wait_have_a_limit_until_their_grants_expire() {
     let mut net = star([1]);
@@ -201,6 +206,7 @@ fn the_notices_that_wait_have_a_limit_until_their_grants_expire() {
     assert_eq!(revoking_at(&mut net).len(), 1);
 }
 
+// Covers: SRV-8, SRV-9
 #[test]
 fn a_holder_cannot_revoke_the_link_above_its_own() {
     let (mut net, first, _) = passed_on();
@@ -211,6 +217,7 @@ fn a_holder_cannot_revoke_the_link_above_its_own() {
     net.ok(1, connect().grant(Some(first)));
 }
 
+// Covers: SRV-8, SRV-9
 #[test]
 fn a_block_ends_the_streams_of_its_key() {
     let (mut net, first, _) = passed_on();

@@ -5,6 +5,7 @@ use super::*;
 use crate::api::TransferState;
 use crate::wire::group::{DIRECT, FILE, Frame, Post};
 
+// Covers: GRP-20
 #[test]
 fn a_posted_file_comes_from_another_member_while_its_author_is_away() {
     let mut party = Party::new(10..13, &[]);
@@ -157,6 +158,7 @@ fn members_that_go_away_while_they_fetch_stop_no_other() {
     party.net.ok(15, fetch(15, &posts[0]));
 }
 
+// Covers: GRP-26
 #[test]
 fn a_member_is_told_at_once_that_the_author_has_moved_or_changed_a_file() {
     for replacement in [None, Some(vec![2])] {

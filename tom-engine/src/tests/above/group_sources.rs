@@ -60,6 +60,7 @@ impl Club {
     }
 }
 
+// Covers: GRP-28
 #[test]
 fn members_that_fetch_in_turn_spare_the_author() {
     let mut club = Club::new(15);
@@ -69,6 +70,7 @@ fn members_that_fetch_in_turn_spare_the_author() {
     }
 }
 
+// Covers: GRP-28
 #[test]
 fn a_member_waits_while_its_only_source_is_busy() {
     let mut club = Club::new(15);
@@ -90,6 +92,7 @@ fn a_member_waits_while_its_only_source_is_busy() {
     }
 }
 
+// Covers: GRP-27
 #[test]
 fn a_busy_source_refuses_both_try_and_fetch() {
     let mut club = Club::new(15);
@@ -103,6 +106,7 @@ fn a_busy_source_refuses_both_try_and_fetch() {
     assert!(club.party.net.transfers(14).is_empty());
 }
 
+// Covers: GRP-27
 #[test]
 fn members_that_ask_and_never_pull_hold_a_source_for_half_a_minute() {
     let mut club = Club::new(14);
@@ -113,6 +117,7 @@ fn members_that_ask_and_never_pull_hold_a_source_for_half_a_minute() {
     assert!(club.party.net.now.since(began) < Span::from_secs(40));
 }
 
+// Covers: GRP-29
 #[test]
 fn a_slow_or_lost_source_is_replaced_and_its_pieces_are_kept() {
     for is_lost in [false, true] {
@@ -139,6 +144,7 @@ fn a_slow_or_lost_source_is_replaced_and_its_pieces_are_kept() {
     }
 }
 
+// Covers: GRP-28
 #[test]
 fn a_phone_serves_only_if_no_other_member_can() {
     let mut party = Party::new(AUTHOR..13, &[13]);

@@ -144,6 +144,7 @@ fn all_members_have_the_same_order_and_each_proves_a_post_with_or_without_a_hub(
     }
 }
 
+// Covers: GRP-18, GRP-19
 #[test]
 fn only_a_members_own_receipt_for_a_stored_post_proves_it() {
     let mut party = Party::new(10..13, &[]);
@@ -176,6 +177,7 @@ fn only_a_members_own_receipt_for_a_stored_post_proves_it() {
     assert_eq!(party.unproven(10, &post), [address(11)]);
 }
 
+// Covers: GRP-17
 #[test]
 fn a_post_in_anothers_name_or_with_a_longer_life_is_ignored() {
     let mut party = Party::new(10..13, &[]);
@@ -240,6 +242,7 @@ fn a_post_in_anothers_name_or_with_a_longer_life_is_ignored() {
     assert_eq!(party.read(12).len(), 2);
 }
 
+// Covers: GRP-14, GRP-15
 #[test]
 fn a_shadow_or_a_candidate_finishes_what_a_dead_hub_has_begun() {
     for (dead, within) in [(1, 6), (2, 11)] {
@@ -264,6 +267,7 @@ fn a_shadow_or_a_candidate_finishes_what_a_dead_hub_has_begun() {
     }
 }
 
+// Covers: GRP-10, GRP-11
 #[test]
 fn a_member_that_returns_gets_its_posts_from_anybody_and_proves_them_to_a_keeper() {
     let mut party = Party::new(10..20, &[]);
@@ -294,6 +298,7 @@ fn a_member_that_returns_gets_its_posts_from_anybody_and_proves_them_to_a_keeper
     );
 }
 
+// Covers: GRP-18, GRP-19
 #[test]
 fn a_reader_waits_for_the_next_post_and_none_outlives_its_day() {
     let mut party = Party::new(10..12, &[]);

@@ -263,6 +263,7 @@ fn take_only_contacts(net: &mut Net) {
     net.host(HOME).engine.admit_only_contacts(Some(Vec::new()));
 }
 
+// Covers: PRT-12, PRT-14
 #[test]
 fn every_door_lets_in_those_whom_the_rules_name_and_nobody_else() {
     let mut wrong = Vec::new();
@@ -293,6 +294,7 @@ fn contacts_among(net: &mut Net, numbers: impl IntoIterator<Item = u8>) -> Vec<u
         .collect()
 }
 
+// Covers: PRT-13
 #[test]
 fn nothing_that_a_node_sends_by_itself_makes_a_contact() {
     let mut party = Party::new(10..12, &[HOME, 12, 13, 14, 15]);
@@ -317,6 +319,7 @@ fn nothing_that_a_node_sends_by_itself_makes_a_contact() {
     assert_eq!(contacts_among(net, 10..16), [0; 0]);
 }
 
+// Covers: PRT-13
 #[test]
 fn writing_offering_inviting_and_joining_make_contacts_that_outlast_the_sessions() {
     let mut party = Party::new(HOME..HOME + 1, &[10, 11, 12, 13, 14]);
@@ -338,6 +341,7 @@ fn writing_offering_inviting_and_joining_make_contacts_that_outlast_the_sessions
     assert_eq!(contacts_among(net, 10..15), [10, 11, 12, 13]);
 }
 
+// Covers: PRT-13
 #[test]
 fn a_store_without_a_list_keeps_the_contacts_that_it_can_tell_from_fellow_members() {
     let mut party = Party::new(10..12, &[HOME, 12, 13, 14]);
@@ -358,6 +362,7 @@ fn a_store_without_a_list_keeps_the_contacts_that_it_can_tell_from_fellow_member
     }
 }
 
+// Covers: SRV-17
 #[test]
 fn a_block_ends_the_streams_of_those_to_whom_the_blocked_has_passed_a_grant() {
     let mut net = star([1, HOME, 4]);
@@ -377,6 +382,7 @@ fn a_block_drops_the_invitations_of_the_blocked() {
     assert!(!has_group(&mut net, &group));
 }
 
+// Covers: SRV-16
 #[test]
 fn a_grant_for_a_topic_opens_no_service_and_one_for_a_service_no_topic() {
     let mut net = star([HOME, 10, 11, 12, 13, 14]);

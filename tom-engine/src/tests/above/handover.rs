@@ -33,6 +33,7 @@ impl Party {
     }
 }
 
+// Covers: GRP-22
 #[test]
 fn a_group_passes_from_owner_to_owner_and_back_to_its_founder() {
     let mut party = Party::new(10..14, &[]);
@@ -75,6 +76,7 @@ fn an_heir_names_admins_and_ends_logs_without_force() {
     assert_eq!(party.role_at(20, 20), Role::Admin);
 }
 
+// Covers: GRP-24
 #[test]
 fn an_owner_that_leaves_is_followed_by_the_earliest_admin_or_else_the_earliest_member() {
     for (admin, heir) in [(None, 11), (Some(12), 12)] {
@@ -133,6 +135,7 @@ fn an_owner_that_is_restored_from_before_its_handover_learns_of_it() {
 }
 
 /// GRP-30.
+// Covers: GRP-30
 #[test]
 fn an_invitation_whose_maker_has_left_ends_when_it_is_accepted() {
     let mut party = Party::new(10..12, &[12]);

@@ -30,6 +30,7 @@ fn two_ends(first: Policy, second: Policy) -> Net {
     net
 }
 
+// Covers: HYB-20
 #[test]
 fn a_port_that_requires_a_key_proves_nothing_classical_also_after_a_restart() {
     let mut net = star([1]);
@@ -45,6 +46,7 @@ fn a_port_that_requires_a_key_proves_nothing_classical_also_after_a_restart() {
     assert_eq!(net.host(3).received, [b"plain"]);
 }
 
+// Covers: HYB-20
 #[test]
 fn it_asks_its_sender_for_a_key_with_or_without_a_classical_session() {
     for has_session in [false, true] {
@@ -116,6 +118,7 @@ fn a_classical_node_refuses_to_open_such_a_port() {
 }
 
 /// HYB-22.
+// Covers: HYB-22
 #[test]
 fn a_backup_keeps_a_pin_until_the_user_clears_it() {
     for is_cleared in [false, true] {
@@ -161,6 +164,7 @@ fn a_backup_keeps_the_pin_of_somebody_who_is_only_named_or_verified() {
 }
 
 /// HYB-23. Four members get stored copies, and ten get live ones.
+// Covers: HYB-23
 #[test]
 fn no_member_passes_on_the_post_of_an_author_that_requires_a_key() {
     for classical in [13, 19] {
@@ -204,6 +208,7 @@ fn a_newcomer_has_a_key_with_each_member_of_a_small_group_only_once_it_has_joine
 }
 
 /// CUS-27. Mail for a node without a store is classical.
+// Covers: CUS-27
 #[test]
 fn a_phone_makes_no_early_classical_copy_for_a_slow_reader() {
     let mut net = Net::new();

@@ -17,6 +17,7 @@ fn person(net: &mut Net, number: u8) -> reply::Person {
         .unwrap()
 }
 
+// Covers: PRT-15
 #[test]
 fn a_name_moves_and_a_verification_stays_also_across_a_restart() {
     let mut net = star([1]);

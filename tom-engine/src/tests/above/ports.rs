@@ -38,6 +38,7 @@ impl Net {
     }
 }
 
+// Covers: PRT-6
 #[test]
 fn a_closed_port_gives_no_proof_until_it_is_opened_to_the_sender() {
     let mut net = star([1, 3, 4]);
@@ -79,6 +80,7 @@ fn a_node_without_ports_never_proves_a_message_for_one() {
     assert_eq!(net.host(RELAY).received, [b"plain"]);
 }
 
+// Covers: PRT-6
 #[test]
 fn a_block_lasts_through_a_restart_and_until_it_is_lifted() {
     let mut net = star([1, 3]);
@@ -113,6 +115,7 @@ fn only_those_named_or_written_to_reach_a_node_that_admits_only_contacts() {
     );
 }
 
+// Covers: PRT-8, PRT-9, PRT-10
 #[test]
 fn a_backlog_for_a_closed_port_holds_up_no_other_and_arrives_whole() {
     let mut net = star([1, 3]);
@@ -130,6 +133,7 @@ fn a_backlog_for_a_closed_port_holds_up_no_other_and_arrives_whole() {
     assert!(numbers.into_iter().eq(0..count));
 }
 
+// Covers: PRT-7
 #[test]
 fn an_unread_port_has_its_share_of_the_inbox_and_each_sender_half_of_that() {
     let mut net = star([1, 4, 5, 6]);
@@ -163,6 +167,7 @@ fn an_unread_port_has_its_share_of_the_inbox_and_each_sender_half_of_that() {
     net.run_until(1, |net| ids.iter().all(|id| net.is_proven(1, *id)));
 }
 
+// Covers: PRT-4
 #[test]
 fn quiet_ends_stay_on_their_relay_until_one_writes_aloud() {
     let mut net = star([1, 3]);
@@ -186,6 +191,7 @@ fn quiet_ends_stay_on_their_relay_until_one_writes_aloud() {
     net.run_until(120, |net| net.is_linked(1, 3));
 }
 
+// Covers: PRT-3
 #[test]
 fn a_live_message_is_stored_nowhere_and_admitted_only_on_a_port_for_it() {
     let mut net = star([1, 3]);
@@ -242,6 +248,7 @@ fn ports_blocks_and_services_stop_at_their_limits() {
     net.refuses(3, request::Block::new(address(1)), "unblock some");
 }
 
+// Covers: PRT-5, STR-2
 #[test]
 fn a_frame_for_a_session_waits_for_one_and_is_ignored_without_its_flag() {
     let mut net = star([1, 3]);

@@ -62,6 +62,7 @@ fn friends() -> Net {
     net
 }
 
+// Covers: RET-4
 #[test]
 fn a_retired_key_stays_shut_out_through_a_block_a_restart_and_a_backup() {
     let mut net = friends();
@@ -95,6 +96,7 @@ fn a_retirement_outlasts_the_record_of_a_block() {
     net.assert_shut_out();
 }
 
+// Covers: RET-5
 #[test]
 fn mail_is_recalled_and_a_late_proof_of_the_thief_counts_for_nothing() {
     for is_retired in [false, true] {
@@ -117,6 +119,7 @@ fn mail_is_recalled_and_a_late_proof_of_the_thief_counts_for_nothing() {
     }
 }
 
+// Covers: RET-5
 #[test]
 fn mail_that_a_crash_has_left_for_a_retired_key_does_not_leave() {
     let mut net = friends();
@@ -134,6 +137,7 @@ fn mail_that_a_crash_has_left_for_a_retired_key_does_not_leave() {
     assert!(net.waits(FRIEND).is_empty());
 }
 
+// Covers: RET-6
 #[test]
 fn grants_streams_and_transfers_end_and_no_request_relies_on_the_key() {
     let mut net = super::files::offered();
@@ -166,6 +170,7 @@ fn grants_streams_and_transfers_end_and_no_request_relies_on_the_key() {
     }
 }
 
+// Covers: RET-3, RET-9
 #[test]
 fn a_forged_statement_or_one_about_a_stranger_changes_nothing() {
     let mut net = friends();
@@ -192,6 +197,7 @@ fn a_forged_statement_or_one_about_a_stranger_changes_nothing() {
     assert!(net.untold().is_empty() && net.waits(NEW).len() == 1);
 }
 
+// Covers: RET-8
 #[test]
 fn a_contact_that_was_away_for_a_month_hears_it() {
     let mut net = friends();
@@ -230,6 +236,7 @@ fn a_node_tells_everybody_of_its_own_key_but_those_whom_it_has_blocked() {
     assert!(net.retirements(STOLEN)[0].untold.is_empty());
 }
 
+// Covers: RET-8
 #[test]
 fn absent_contacts_leave_half_of_the_outbox_and_hold_up_nobody_for_good() {
     let mut net = friends();
@@ -260,6 +267,7 @@ fn absent_contacts_leave_half_of_the_outbox_and_hold_up_nobody_for_good() {
     );
 }
 
+// Covers: RET-3
 #[test]
 fn keys_that_others_have_named_get_half_of_the_table() {
     let mut party = Party::new(10..12, &[FRIEND, NEW]);
@@ -301,6 +309,7 @@ impl Party {
     }
 }
 
+// Covers: RET-7
 #[test]
 fn a_member_tells_the_owner_who_removes_the_key_and_no_post_reaches_it() {
     for members in [10..14, 10..20] {
@@ -317,6 +326,7 @@ fn a_member_tells_the_owner_who_removes_the_key_and_no_post_reaches_it() {
     }
 }
 
+// Covers: RET-7
 #[test]
 fn a_group_pauses_until_a_retired_admin_is_removed() {
     let mut party = Party::new(10..14, &[]);
@@ -351,6 +361,7 @@ fn an_heir_invites_nobody_to_a_group_whose_founder_is_retired() {
         .fails(11, invite, Code::Retired, "start a new one");
 }
 
+// Covers: RET-7
 #[test]
 fn a_group_ends_with_the_key_of_its_founder() {
     let mut party = Party::new(10..12, &[NEW]);

@@ -44,6 +44,7 @@ impl Party {
     }
 }
 
+// Covers: GRP-7, GRP-16
 #[test]
 fn a_newcomer_reads_nothing_earlier_and_a_removed_member_nothing_later() {
     for end in [13, 20] {
@@ -68,6 +69,7 @@ fn a_newcomer_reads_nothing_earlier_and_a_removed_member_nothing_later() {
     }
 }
 
+// Covers: GRP-5
 #[test]
 fn several_invitations_wait_and_a_late_acceptance_undoes_no_removal() {
     let mut party = Party::new(10..12, &[12, 13]);
@@ -99,6 +101,7 @@ fn several_invitations_wait_and_a_late_acceptance_undoes_no_removal() {
     assert_eq!(party.members(12), [10, 11, 12]);
 }
 
+// Covers: GRP-6
 #[test]
 fn a_member_or_an_admin_leaves_but_only_by_force_while_a_post_is_unproven() {
     let mut party = Party::new(10..14, &[]);
@@ -121,6 +124,7 @@ fn a_member_or_an_admin_leaves_but_only_by_force_while_a_post_is_unproven() {
     assert!(!party.net.host(12).disk.keys().any(is_of_group));
 }
 
+// Covers: GRP-8
 #[test]
 fn only_admins_change_the_roster_and_the_owner_can_undo_their_removals() {
     let mut party = Party::new(10..15, &[]);
@@ -154,6 +158,7 @@ fn only_admins_change_the_roster_and_the_owner_can_undo_their_removals() {
     );
 }
 
+// Covers: GRP-8
 #[test]
 fn both_branches_of_a_restored_admins_log_count_also_after_it_is_sealed() {
     let mut party = Party::new(10..14, &[20, 21]);
@@ -263,6 +268,7 @@ fn an_admin_that_fills_the_roster_leaves_its_owner_room_to_seal_the_log() {
     assert_eq!(roster.members(&roster.view()).unwrap().len(), 1);
 }
 
+// Covers: GRP-25
 #[test]
 fn an_inviter_is_told_that_its_invitation_was_dropped_and_a_contact_gets_more_room() {
     for (is_contact, room) in [(false, 4), (true, 32)] {

@@ -66,6 +66,7 @@ impl Net {
     }
 }
 
+// Covers: FIL-8
 #[test]
 fn a_path_that_has_changed_between_two_sends_arrives_as_it_was_at_the_second() {
     for (name, edit) in EDITS {
@@ -109,6 +110,7 @@ fn a_path_that_is_gone_at_the_second_send_fails() {
     assert_eq!(second.state, State::Failed);
 }
 
+// Covers: FIL-8
 #[test]
 fn a_restart_during_hashing_offers_only_what_the_first_scan_has_found() {
     for (is_scanned, is_edited, state) in [
@@ -136,6 +138,7 @@ fn a_restart_during_hashing_offers_only_what_the_first_scan_has_found() {
     }
 }
 
+// Covers: FIL-9
 #[test]
 fn the_done_of_one_file_proves_no_other_that_a_snapshot_sends_under_the_same_id() {
     // Two runs of one machine, with the same generator and the same clock.

@@ -109,6 +109,7 @@ fn star_of_phones(nodes: impl IntoIterator<Item = u8>) -> Net {
     net
 }
 
+// Covers: SRV-20
 #[test]
 fn a_thousand_streams_open_at_once_and_idle_cheaply_beside_another_caller() {
     let mut net = star([1, 3, 4]);
@@ -127,6 +128,7 @@ fn a_thousand_streams_open_at_once_and_idle_cheaply_beside_another_caller() {
     assert!(per_second < 60_000, "{per_second}");
 }
 
+// Covers: SRV-1, STR-8
 #[test]
 fn greedy_callers_leave_streams_for_the_next_and_strangers_leave_some_for_the_known() {
     let mut net = star_of_phones([1, 3, 4, 5].into_iter().chain(10..14));
@@ -146,6 +148,7 @@ fn greedy_callers_leave_streams_for_the_next_and_strangers_leave_some_for_the_kn
     net.ok(3, connect().to(vec![address(4)]));
 }
 
+// Covers: SRV-21, STR-19
 #[test]
 fn a_stream_beyond_the_nodes_own_share_waits_until_one_is_closed() {
     let mut net = star([3, 4]);
@@ -169,6 +172,7 @@ fn a_stream_beyond_the_nodes_own_share_waits_until_one_is_closed() {
     net.ok(1, connect().to(vec![address(4)]));
 }
 
+// Covers: SRV-21, STR-19
 #[test]
 fn calls_that_find_a_provider_busy_wait_quietly_and_are_all_replied() {
     let mut net = star([1]);
@@ -197,6 +201,7 @@ fn calls_that_find_a_provider_busy_wait_quietly_and_are_all_replied() {
     }
 }
 
+// Covers: SRV-21, STR-19
 #[test]
 fn calls_to_sleeping_providers_stop_neither_a_call_nor_a_file() {
     let sleepers = 10..14;
@@ -336,6 +341,7 @@ fn paused_streams_slow_neither_a_file_nor_the_next_stream() {
     }
 }
 
+// Covers: STR-18
 #[test]
 fn a_key_passes_a_hundred_downloads_on_a_slow_uplink() {
     let mut net = star([1, 3]);

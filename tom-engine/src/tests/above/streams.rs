@@ -66,6 +66,7 @@ fn bytes_arrive_in_order_through_loss_and_a_restart_of_the_relay() {
     assert!(read == bytes);
 }
 
+// Covers: STR-11, STR-13
 #[test]
 fn a_reader_that_pauses_stops_its_writer_and_nothing_else() {
     let (mut net, (near, far)) = connected();
@@ -82,6 +83,7 @@ fn a_reader_that_pauses_stops_its_writer_and_nothing_else() {
     net.finish(1, done).unwrap();
 }
 
+// Covers: STR-14
 #[test]
 fn a_reset_hands_over_what_came_before_and_is_never_taken_for_the_end() {
     let (mut net, (near, far)) = connected();
@@ -94,6 +96,7 @@ fn a_reset_hands_over_what_came_before_and_is_never_taken_for_the_end() {
     net.refuses(3, request::StreamRead::new(far), "given up");
 }
 
+// Covers: STR-16
 #[test]
 fn an_idle_stream_lasts_and_ends_soon_after_its_peer_restarts_or_stays_away() {
     for (restarts, code, why, within) in [

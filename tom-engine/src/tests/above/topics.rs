@@ -62,6 +62,7 @@ fn news() -> request::Subscribe {
     request::Subscribe::new("news".into())
 }
 
+// Covers: TOP-5, TOP-7, TOP-8
 #[test]
 fn each_subscriber_gets_a_publication_once_also_after_the_tree_has_lost_a_node() {
     let mut net = ring();
@@ -81,6 +82,7 @@ fn each_subscriber_gets_a_publication_once_also_after_the_tree_has_lost_a_node()
     );
 }
 
+// Covers: TOP-5, TOP-7, TOP-8
 #[test]
 fn what_is_published_before_the_first_peer_arrives_with_it() {
     let mut net = ring();
@@ -90,6 +92,7 @@ fn what_is_published_before_the_first_peer_arrives_with_it() {
     assert_eq!(net.heard(6, &topic), ["early"]);
 }
 
+// Covers: TOP-2, TOP-6
 #[test]
 fn an_owned_topic_takes_a_grant_and_a_private_one_its_secret() {
     let mut net = ring();
@@ -117,6 +120,7 @@ fn an_owned_topic_takes_a_grant_and_a_private_one_its_secret() {
     assert_eq!([4, 6].map(|number| net.subscription(number).peers), [1, 0]);
 }
 
+// Covers: TOP-3, TOP-4
 #[test]
 fn a_subscriber_takes_twelve_peers_and_refers_the_rest() {
     let mut net = star(10..40);
@@ -138,6 +142,7 @@ fn a_subscriber_takes_twelve_peers_and_refers_the_rest() {
 }
 
 /// TOP-7, TOP-15.
+// Covers: TOP-14, TOP-15, TOP-16
 #[test]
 fn a_new_subscriber_gets_the_replay_first_and_in_order() {
     for count in [10, 700] {
@@ -176,6 +181,7 @@ fn a_subscriber_that_restarts_before_its_peer_has_noticed_gets_the_replay() {
 }
 
 /// TOP-9.
+// Covers: TOP-9
 #[test]
 fn a_prompt_reader_gets_more_than_the_cache_holds() {
     let mut net = ring();
@@ -235,6 +241,7 @@ fn a_subscriber_that_is_told_of_a_revocation_takes_no_more_publications_under_th
 }
 
 /// TOP-12, TOP-13.
+// Covers: TOP-12, TOP-13
 #[test]
 fn a_topic_that_is_hours_old_has_room_for_a_newcomer() {
     let mut net = star(10..24);

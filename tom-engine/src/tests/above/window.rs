@@ -31,6 +31,7 @@ fn report_window(net: &mut Net, bytes: u32) {
     net.drain();
 }
 
+// Covers: BBR-9, BBR-10
 #[test]
 fn a_stream_spreads_its_window_over_a_round_trip() {
     let mut net = star([1, 3]);
@@ -44,6 +45,7 @@ fn a_stream_spreads_its_window_over_a_round_trip() {
     assert!(net.bytes_sent > at_once * 3 / 2, "{}", net.bytes_sent);
 }
 
+// Covers: BBR-9, BBR-10
 #[test]
 fn a_stream_follows_the_window_that_its_link_reports() {
     let mut net = Net::new();
@@ -66,6 +68,7 @@ fn a_stream_follows_the_window_that_its_link_reports() {
     assert!(net.bytes_sent > WRITE, "{}", net.bytes_sent);
 }
 
+// Covers: BBR-8
 #[test]
 fn only_the_oldest_segment_is_repeated_during_a_silence_and_all_arrive_after_it() {
     let mut net = star([1, 3]);

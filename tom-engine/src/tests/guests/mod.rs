@@ -54,6 +54,7 @@ fn invite_of(world: &mut World, host: usize, at: &[String]) -> Result<String, Re
     Ok(reply.invite)
 }
 
+// Covers: GST-6
 #[test]
 fn strangers_reach_closed_guests_in_small_rings() {
     for (members, seed) in [(12, 1), (12, 2), (40, 3)] {
@@ -64,6 +65,7 @@ fn strangers_reach_closed_guests_in_small_rings() {
     }
 }
 
+// Covers: GST-2, GST-5
 #[test]
 fn strangers_reach_firmware_and_radio_guests() {
     let mut world = World::with_members(40, 4);
@@ -94,6 +96,7 @@ fn strangers_reach_open_and_closed_nodes_on_slow_carriers() {
     assert_eq!(reached(&mut world, 40, &guests, 60), 8);
 }
 
+// Covers: GST-6, GST-11
 #[test]
 fn a_gateway_behind_a_firewall_is_entered_through_its_relays() {
     let mut world = World::with_members(40, 5);
@@ -113,6 +116,7 @@ fn every_member_reaches_a_guest_also_its_keeper() {
     }
 }
 
+// Covers: GST-9
 #[test]
 fn guests_get_held_mail_after_its_sender_has_left() {
     for (members, seed) in [(12, 7), (40, 8)] {
@@ -134,6 +138,7 @@ fn guests_get_held_mail_after_its_sender_has_left() {
     }
 }
 
+// Covers: GST-4
 #[test]
 fn guests_are_reached_after_a_move_and_after_their_gateway_restarts() {
     let mut world = World::with_members(40, 9);
@@ -157,6 +162,7 @@ fn guests_are_reached_after_a_move_and_after_their_gateway_restarts() {
     assert_eq!(reached(&mut world, 40, &guests, 90), 8);
 }
 
+// Covers: GST-3
 #[test]
 fn a_keeper_that_restarts_has_its_pointers_back_within_an_epoch() {
     let mut world = World::with_members(24, 10);
@@ -173,6 +179,7 @@ fn a_keeper_that_restarts_has_its_pointers_back_within_an_epoch() {
     assert_eq!(reached(&mut world, 24, &guests, 4), 8);
 }
 
+// Covers: GST-9
 #[test]
 fn false_gateways_with_many_keys_take_over_no_address() {
     let mut world = World::with_members(24, 11);
@@ -219,6 +226,7 @@ impl Tamperer for Tap {
     }
 }
 
+// Covers: GST-2, GST-5
 #[test]
 fn nobody_is_announced_if_the_guest_or_its_gateway_is_private() {
     let mut world = World::with_members(12, 12);
@@ -241,6 +249,7 @@ fn nobody_is_announced_if_the_guest_or_its_gateway_is_private() {
     assert!(!hidden.iter().any(is_named));
 }
 
+// Covers: INV-6
 #[test]
 fn a_stranger_reaches_a_guest_by_an_invite_that_names_its_gateway() {
     let mut world = World::with_members(24, 13);

@@ -69,6 +69,7 @@ impl Homes {
     }
 }
 
+// Covers: RDV-19
 #[test]
 fn a_cancelled_invite_finds_nobody_while_its_invitees_and_other_invites_do() {
     for restarts in [false, true] {
@@ -91,6 +92,7 @@ fn a_cancelled_invite_finds_nobody_while_its_invitees_and_other_invites_do() {
     }
 }
 
+// Covers: RDV-20
 #[test]
 fn a_block_cancels_each_invite_that_the_peer_has_used_and_no_other() {
     let (mut homes, shared) = Homes::with_invite();
@@ -121,6 +123,7 @@ fn a_retirement_cancels_the_invite_that_the_key_has_used() {
     homes.assert_is_dead(&invite);
 }
 
+// Covers: RDV-20
 #[test]
 fn a_backup_revives_no_invite_and_keeps_its_invitees() {
     let (mut homes, invite) = Homes::with_invite();
@@ -136,6 +139,7 @@ fn a_backup_revives_no_invite_and_keeps_its_invitees() {
 }
 
 /// RDV-6. Eve stays where Ann has met her.
+// Covers: RDV-6
 #[test]
 fn a_node_that_has_moved_does_not_dial_a_friend_whom_it_has_blocked() {
     let (mut homes, invite) = Homes::with_invite();
@@ -159,6 +163,7 @@ fn a_node_that_has_moved_does_not_dial_a_friend_whom_it_has_blocked() {
     assert!(homes.net.is_linked(EVE, ANN));
 }
 
+// Covers: RDV-20
 #[test]
 fn a_knock_counts_without_a_link_and_after_the_block() {
     for is_blocked_first in [false, true] {
@@ -177,6 +182,7 @@ fn a_knock_counts_without_a_link_and_after_the_block() {
     }
 }
 
+// Covers: RDV-20
 #[test]
 fn a_block_cancels_an_invite_with_more_users_than_are_stored() {
     for is_blocked_first in [false, true] {
@@ -198,6 +204,7 @@ fn a_block_cancels_an_invite_with_more_users_than_are_stored() {
     }
 }
 
+// Covers: RDV-19
 #[test]
 fn beyond_a_full_table_invites_share_a_secret_and_say_so() {
     let (mut homes, first) = Homes::with_invite();
@@ -229,6 +236,7 @@ fn beyond_a_full_table_invites_share_a_secret_and_say_so() {
     assert!(fresh != last && homes.works(&fresh));
 }
 
+// Covers: RDV-20
 #[test]
 fn an_invite_of_release_0_6_works_until_one_of_its_invitees_is_blocked() {
     for is_blocked in [false, true] {

@@ -77,6 +77,7 @@ impl Web {
     }
 }
 
+// Covers: WEB-12
 #[test]
 fn waiting_mail_moves_both_ways_within_three_seconds_of_the_networks_return() {
     for secs in [MOMENT, 100, TEN_MINUTES] {
@@ -96,6 +97,7 @@ fn waiting_mail_moves_both_ways_within_three_seconds_of_the_networks_return() {
     }
 }
 
+// Covers: WEB-12
 #[test]
 fn waiting_mail_moves_both_ways_within_three_seconds_after_ten_minutes_frozen() {
     for direct in [true, false] {
@@ -132,6 +134,7 @@ fn a_dial_that_hangs_begins_anew_when_the_network_returns() {
     web.run_until(1, |web| web.is_linked(PHONE, NATIVE));
 }
 
+// Covers: WEB-12
 #[test]
 fn a_page_that_is_shown_often_keeps_good_links_and_finds_dead_ones() {
     let mut web = Web::with_phone(true);
@@ -146,6 +149,7 @@ fn a_page_that_is_shown_often_keeps_good_links_and_finds_dead_ones() {
     web.run_until(5, |web| web.dialled(PHONE).len() == 2);
 }
 
+// Covers: WEB-12
 #[test]
 fn no_number_of_returns_makes_a_storm_of_dials() {
     for (event, most) in [(PageEvent::Shown, 11), (PageEvent::Online, 15)] {
@@ -159,6 +163,7 @@ fn no_number_of_returns_makes_a_storm_of_dials() {
     }
 }
 
+// Covers: WEB-13
 #[test]
 fn a_browser_that_says_it_is_offline_still_dials_loopback_freely_and_others_once_a_minute() {
     let mut web = Web::new();

@@ -62,6 +62,7 @@ impl Web {
     }
 }
 
+// Covers: WEB-1
 #[test]
 fn a_tab_joins_by_an_invite_and_proves_long_messages_both_ways() {
     let mut web = Web::with_tabs(2..3, true);
@@ -73,6 +74,7 @@ fn a_tab_joins_by_an_invite_and_proves_long_messages_both_ways() {
     assert_eq!((web.opened.len(), web.is_linked(2, NATIVE)), (1, true));
 }
 
+// Covers: WEB-11
 #[test]
 fn fifteen_tabs_know_each_other_within_three_seconds_and_talk_on_without_the_native_node() {
     let mut web = Web::new();
@@ -121,6 +123,7 @@ fn a_tab_relays_for_one_that_has_lost_its_native_node() {
     }
 }
 
+// Covers: WEB-7, WEB-8
 #[test]
 fn a_reloaded_tab_gets_a_new_channel_although_its_old_one_seems_up() {
     let mut web = Web::with_tabs(2..4, true);
@@ -132,6 +135,7 @@ fn a_reloaded_tab_gets_a_new_channel_although_its_old_one_seems_up() {
     assert_eq!(web.channels(3), 1);
 }
 
+// Covers: WEB-10
 #[test]
 fn a_tab_that_hides_its_address_makes_no_channel_and_still_talks() {
     let mut web = Web::with_tabs(2..3, false);
@@ -142,6 +146,7 @@ fn a_tab_that_hides_its_address_makes_no_channel_and_still_talks() {
     assert_eq!(web.opened.len(), 2);
 }
 
+// Covers: TOP-3, TOP-4
 #[test]
 fn tabs_meet_in_a_topic_that_no_computer_has_subscribed_to() {
     for direct in [true, false] {
@@ -211,6 +216,7 @@ fn a_host_name_is_tried_over_websocket_when_webtransport_fails() {
     );
 }
 
+// Covers: WEB-5
 #[test]
 fn after_five_failures_a_tab_dials_twice_a_minute_and_still_comes_back() {
     let mut web = Web::with_tabs(2..3, true);
@@ -223,6 +229,7 @@ fn after_five_failures_a_tab_dials_twice_a_minute_and_still_comes_back() {
     web.run_until(60, |web| web.is_linked(2, NATIVE));
 }
 
+// Covers: WEB-5
 #[test]
 fn hints_never_lead_into_a_private_network_and_spend_only_three_failures() {
     let mut web = Web::with_tabs(2..3, true);
@@ -238,6 +245,7 @@ fn hints_never_lead_into_a_private_network_and_spend_only_three_failures() {
     assert_eq!(web.dialled(2).last(), Some(&"https://192.168.0.9:1/tom"));
 }
 
+// Covers: WEB-10
 #[test]
 fn strangers_get_half_of_the_channels_and_one_peer_an_eighth_of_those_begun() {
     let mut web = Web::with_tabs(2..3, true);
@@ -263,6 +271,7 @@ fn strangers_get_half_of_the_channels_and_one_peer_an_eighth_of_those_begun() {
     assert_eq!(ask(&mut web, 70), 1);
 }
 
+// Covers: WEB-7, WEB-8
 #[test]
 fn an_offer_that_nobody_asked_for_makes_no_connection() {
     let mut web = Web::with_tabs(2..3, true);
@@ -278,6 +287,7 @@ fn an_offer_that_nobody_asked_for_makes_no_connection() {
     assert_eq!(web.opened.len(), 1);
 }
 
+// Covers: WEB-9
 #[test]
 fn a_channel_that_proves_another_key_is_closed() {
     let mut web = Web::with_tabs(2..4, true);
@@ -301,6 +311,7 @@ fn a_channel_that_proves_another_key_is_closed() {
     assert_eq!(web.channels(offerer), 0);
 }
 
+// Covers: WEB-6
 #[test]
 fn a_flood_of_stun_requests_gets_32_answers_a_second_and_others_are_still_served() {
     let (mut server, request) = (

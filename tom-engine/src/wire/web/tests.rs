@@ -15,6 +15,7 @@ fn bytes(value: &Value) -> Option<Vec<u8>> {
     Some(value.as_str()?.parse::<Hex>().unwrap().0)
 }
 
+// Covers: WEB-2
 #[test]
 fn the_vectors_for_certificates_pass() {
     for case in cases("certificates") {
@@ -25,6 +26,7 @@ fn the_vectors_for_certificates_pass() {
     }
 }
 
+// Covers: WEB-6
 #[test]
 fn the_vectors_for_stun_pass() {
     for case in cases("stun") {
@@ -34,6 +36,7 @@ fn the_vectors_for_stun_pass() {
     }
 }
 
+// Covers: WEB-7, WEB-8
 #[test]
 fn the_vectors_for_data_channels_pass() {
     for case in cases("frames") {

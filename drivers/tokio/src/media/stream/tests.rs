@@ -41,6 +41,7 @@ fn a_full_queue_blocks_and_asks_once_to_be_woken() {
     );
 }
 
+// Covers: NLK-37
 #[test]
 fn connections_are_bounded_in_all_and_per_source() {
     let quota = Quota::default();
@@ -88,6 +89,7 @@ fn empty_and_broken_frames_are_skipped() {
     assert_eq!(codec.decode(&mut bytes).unwrap(), None);
 }
 
+// Covers: NLK-34, NLK-35
 #[tokio::test]
 async fn one_listener_reads_each_framing_up_to_the_longest_packet() {
     let (listener, tls) = (listen::bind(HERE).unwrap(), tls::acceptor().unwrap());

@@ -31,6 +31,7 @@ fn after_a_start_of_the_machine_time_does_not_go_back() {
     }
 }
 
+// Covers: DRV-31
 #[test]
 #[cfg(target_os = "linux")]
 fn records_end_by_the_clock_they_were_written_by() {

@@ -55,6 +55,7 @@ fn what_was_written_is_there_again_and_what_was_removed_is_not() {
     assert_eq!(file.read().unwrap(), left);
 }
 
+// Covers: DRV-29
 #[test]
 fn what_has_ended_goes_when_the_file_is_renewed() {
     let place = Place::new("ends");

@@ -189,6 +189,7 @@ fn a_bad_byte_in_the_key_file_costs_nothing_and_a_lost_key_no_decision() {
     });
 }
 
+// Covers: DRV-37
 #[test]
 fn any_bad_byte_or_cut_in_the_only_copy_shuts_grants_and_ports() {
     for has_file in [false, true] {

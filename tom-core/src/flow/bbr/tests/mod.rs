@@ -19,6 +19,7 @@ fn keeps_up_with_cubic(path: &Path<'_>) -> (Outcome, Outcome) {
     (own, cubic)
 }
 
+// Covers: BBR-1, BBR-2, BBR-3, BBR-5
 #[test]
 fn it_fills_a_short_and_a_long_path_and_keeps_a_short_queue() {
     for (mbit, delay) in [(1, 20), (10, 30), (100, 150), (20, 600)] {
@@ -62,6 +63,7 @@ fn it_follows_a_fading_path_with_a_third_of_the_delay_of_cubic() {
     assert!(3 * own.round_trip < cubic.round_trip, "{own:?} {cubic:?}");
 }
 
+// Covers: BBR-1, BBR-2, BBR-3, BBR-5
 #[test]
 fn it_forgets_a_fallen_rate_within_seconds_however_long_the_queue_has_become() {
     let falls = |now: u64| steady(if now < 5_000 { 12 } else { 1 })(now);
@@ -75,6 +77,7 @@ fn it_forgets_a_fallen_rate_within_seconds_however_long_the_queue_has_become() {
     assert!(own.round_trip < 300, "{own:?}");
 }
 
+// Covers: BBR-1, BBR-2, BBR-3, BBR-5
 #[test]
 fn it_follows_a_round_trip_that_rises_jitters_or_comes_in_bursts() {
     let rises = |now: u64| if now < 3_000 { 10 } else { 200 };
@@ -91,6 +94,7 @@ fn it_follows_a_round_trip_that_rises_jitters_or_comes_in_bursts() {
     }
 }
 
+// Covers: BBR-4
 #[test]
 fn it_keeps_more_in_flight_on_a_path_whose_acks_pause() {
     let (own, cubic) = keeps_up_with_cubic(&Path {
@@ -105,6 +109,7 @@ fn it_keeps_more_in_flight_on_a_path_whose_acks_pause() {
     );
 }
 
+// Covers: BBR-6
 #[test]
 fn loss_without_a_queue_costs_little() {
     let path = Path {
@@ -117,6 +122,7 @@ fn loss_without_a_queue_costs_little() {
     assert!(own.shares[0] >= 85, "{own:?}");
 }
 
+// Covers: BBR-6
 #[test]
 fn beside_cubic_each_gets_a_quarter_whoever_is_first_and_however_deep_the_queue() {
     for queue in [20, 100, 1_000] {
@@ -143,6 +149,7 @@ fn delivery(sent: u64, is_limited: bool) -> Delivery {
     }
 }
 
+// Covers: BBR-1, BBR-2, BBR-3, BBR-5
 #[test]
 fn a_sender_with_little_to_send_neither_gains_nor_loses_window() {
     let mut bbr = Bbr::new(LEAST_WINDOW);
@@ -152,6 +159,7 @@ fn a_sender_with_little_to_send_neither_gains_nor_loses_window() {
     }
 }
 
+// Covers: BBR-7
 #[test]
 fn silence_closes_the_window_and_deliveries_open_it_again() {
     let mut bbr = Bbr::new(LEAST_WINDOW);

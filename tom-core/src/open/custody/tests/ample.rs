@@ -1,5 +1,6 @@
 use super::*;
 
+// Covers: FLW-19
 #[test]
 fn one_giver_cannot_use_up_the_room_for_a_recipient() {
     for (len, most) in [(200, 1_152), (60_000, 146)] {

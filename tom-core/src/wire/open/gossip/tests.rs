@@ -11,6 +11,7 @@ fn parse(frame: &[u8]) -> Result<GossipFrame<'_>, DropReason> {
     GossipFrame::parse(kind, &frame[3..])
 }
 
+// Covers: GSP-2
 #[test]
 fn each_fault_has_its_reason() {
     let [gossip, have, graft, prune] = [17, 18, 19, 20]

@@ -157,6 +157,7 @@ fn two_that_dial_each_other_have_one_link() {
 }
 
 /// Behind translators it is often so: one of two reaches the other, and the other one's handshake counts.
+// Covers: NLK-20
 #[test]
 fn who_dials_in_vain_is_found_by_whom_it_dials() {
     for (one, other) in [(0, 1), (1, 0)] {
@@ -174,6 +175,7 @@ fn who_dials_in_vain_is_found_by_whom_it_dials() {
 }
 
 /// What was said on the old link the new one has to hear again.
+// Covers: NLK-57
 #[test]
 fn a_peer_that_restarted_has_a_new_link() {
     let mut world = World::connected(2);
@@ -229,6 +231,7 @@ fn a_hello_later_in_a_renewed_session_changes_no_link() {
     assert_eq!(world.ends[1].datagrams.len(), 2);
 }
 
+// Covers: NLK-57
 #[test]
 fn a_session_that_is_renewed_in_time_changes_no_link() {
     let mut world = World::connected(2);
@@ -334,6 +337,7 @@ fn a_dialled_end_gives_up_only_a_peer_whose_keep_alives_it_expects() {
 }
 
 /// Nobody sends anything: a node that only listens still has to be found over its relay.
+// Covers: NLK-26
 #[test]
 fn a_relay_that_restarts_is_noticed_by_who_says_nothing() {
     let mut world = World::new(2, Config::default());

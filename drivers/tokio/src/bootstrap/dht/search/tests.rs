@@ -58,6 +58,7 @@ fn the_ids_of_bep_42_are_valid_only_at_their_addresses() {
     }
 }
 
+// Covers: RDV-16
 #[test]
 fn crawlers_take_no_place_from_nodes_with_valid_ids() {
     for (bytes, places) in [(15, 0), (3, UNVERIFIED_HOLDERS)] {
@@ -72,6 +73,7 @@ fn crawlers_take_no_place_from_nodes_with_valid_ids() {
     }
 }
 
+// Covers: RDV-16
 #[test]
 fn without_valid_ids_the_others_hold_the_item_and_a_block_counts_once() {
     let spread = Vec::from_iter((0..20).map(|number| crawler([17, 0, number, 1], 1)));

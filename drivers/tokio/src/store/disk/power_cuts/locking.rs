@@ -117,6 +117,7 @@ impl Used {
     }
 }
 
+// Covers: DRV-41
 #[test]
 fn a_power_cut_while_a_folder_is_locked_leaves_it_usable() {
     let used = Used::new("lock");
@@ -126,6 +127,7 @@ fn a_power_cut_while_a_folder_is_locked_leaves_it_usable() {
     used.assert_unreadable(&used.place);
 }
 
+// Covers: DRV-41
 #[test]
 fn a_power_cut_while_the_passphrase_changes_leaves_the_old_or_the_new_one() {
     let used = Used::new("change");
@@ -135,6 +137,7 @@ fn a_power_cut_while_the_passphrase_changes_leaves_the_old_or_the_new_one() {
     });
 }
 
+// Covers: DRV-41
 #[test]
 fn a_power_cut_while_a_lock_is_undone_leaves_the_folder_usable() {
     let used = Used::new("undo");
