@@ -49,7 +49,7 @@ def parse() -> argparse.Namespace:
     add("command", choices=["measure", "check", "idle", "soak", "shell", "cables", "probe"])
     add("rows", nargs="*", help="default: nearly all for measure and check, else carrier")
     add("--bin", type=Path, default=sandbox.ROOT / "target/debug", help="the programs' folder (target/debug)")
-    add("--old-bin", type=Path, help="meet-old: the folder of an earlier release's tom")
+    add("--old-bin", type=Path, help="meet-old: the folder of the last release's tom")
     add("--iroh", action="store_true", help="measure iroh-node in place of tom")
     add("--runs", type=int, default=1, help="runs of each row (1)")
     add("--jobs", type=int, default=32, help="most runs at a time (32)")
@@ -85,7 +85,7 @@ def parse() -> argparse.Namespace:
         parser.error(f"only measure runs {', '.join(unfit)}")
     needs_old = any(ROWS[name].story is Story.OLD_PROGRAM for name in args.rows)
     if needs_old and not (args.old_bin and (args.old_bin / "tom").exists()):
-        parser.error("meet-old needs --old-bin, a folder with the tom of an earlier release")
+        parser.error("meet-old needs --old-bin, a folder with the tom of the last release")
     program = args.bin / ("iroh-node" if args.iroh else "tom")
     if args.command not in ("cables", "probe") and not program.exists():
         parser.error(f"{program} does not exist; build it, or give --bin")

@@ -223,7 +223,7 @@ mod tests {
         assert_eq!(again.friends(), [Peer::at(friend, &both)]);
         assert_eq!(again.peers(), contacts.peers());
         assert_eq!(again.peers().len(), MAX_PEERS);
-        // The first release reads each line that is a peer, and no other.
+        // Only the peers have lines that read as one.
         let lines = text.lines().filter_map(|line| line.parse::<Peer>().ok());
         assert_eq!(lines.collect::<Vec<_>>(), contacts.peers());
     }

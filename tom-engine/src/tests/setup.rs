@@ -36,7 +36,7 @@ fn a_durable_node_finds_its_friend_after_a_restart() {
 }
 
 #[test]
-fn the_default_config_remembers_nobody_as_in_release_0_3() {
+fn the_default_config_remembers_nobody() {
     let mut setup = Setup::durable();
     setup.config = Config::default();
     assert!(!is_linked_after_a_restart(&setup));

@@ -103,7 +103,7 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     sharing(sheet)
 }
 
-/// A port that follows release 0.4 ignores these types.
+/// A port that shares no files may ignore these types.
 fn sharing(sheet: &mut Sheet) -> Result<()> {
     for (name, ftype) in [("TRY", 16), ("BUSY", 17), ("SOON", 18)] {
         let id = drawn(sheet, "id", 8);

@@ -21,7 +21,7 @@ pub(in crate::tests) struct Files {
     pub(super) syncs_fail: bool,
     /// It makes no name with a `?`, and tells no case apart.
     pub(super) is_fat: bool,
-    /// It knows only the steps of release 0.3.
+    /// It knows only the basic steps.
     pub(super) is_old: bool,
     /// The mode and the time of a path, where they are not the default.
     pub(super) attributes: BTreeMap<String, (u16, Option<i64>)>,
