@@ -17,7 +17,9 @@ meet() {
 }
 
 hand_over() {
-    local who
+    local who force=()
+    # Only an heir of the previous release needs it.
+    if [ "$2" = old ]; then force=(--force); fi
     check "$1 makes a group" as ann group create club
     check "and invites $2" as ann group invite club "${address[ben]}"
     check "who accepts" until_true as ben group accept club "${wait[@]}"
@@ -29,7 +31,7 @@ hand_over() {
     run eve "$1" --listen 127.0.0.1:5005 --seed "${peer[ann]}"
     check "$2 invites another" as ben group invite club "${address[eve]}"
     check "who accepts" until_true as eve group accept club "${wait[@]}"
-    check "and becomes an admin" until_true as ben group admin club "${address[eve]}" --force
+    check "and becomes an admin" until_true as ben group admin club "${address[eve]}" "${force[@]}"
     check "the founder accepts that" until_true reports ".address == \"${address[eve]}\" and .role == \"admin\"" ann group members club
 }
 
