@@ -46,7 +46,7 @@ fn envelope_fields(bytes: &[u8], envelope: &Envelope<'_>) -> Json {
         "hop": head.hop,
         "expiry": head.expiry,
         "dst": head.dst.to_string(),
-        "msgId": message_id(bytes).unwrap().to_string(),
+        "msgId": hex(&message_id(bytes).unwrap().0),
     });
     let body = match envelope.body {
         Body::Seal { kid, commit, noise } => json!({
