@@ -25,5 +25,7 @@ node ann "$tom" --listen 127.0.0.1:4001
 INVITE=$(as ann invite --at 127.0.0.1:4001 2>/dev/null) check "the first program" runs first_1.rust &&
     check "it is heard" hears ann "hi from Rust"
 
-sed -n 's|^//! \?||p' "$OLD_SOURCE"/{tom-core,tom-engine,drivers/*}/src/lib.rs >front_pages.md
+# The release's docs tell users not to use tom-embed, which is not published.
+printf '%s\n' "$OLD_SOURCE"/{tom-core,tom-engine,drivers/*}/src/lib.rs | grep -v /embed/ |
+    xargs -d '\n' sed -n 's|^//! \?||p' >front_pages.md
 check "the front pages" bounded rustdoc --test "${rust_flags[@]}" front_pages.md
