@@ -179,7 +179,7 @@ class Meeting(Nodes):
         router.bind(("127.0.0.1", 0))
         router.setblocking(False)
         self.data.mkdir()
-        for saved, meet, asks in [("true", False, False), ("no", None, False), ("true", None, True), ("false", True, True)]:
+        for saved, meet, asks in [("true", False, False), ('"no"', None, False), ("true", None, True), ("false", True, True)]:
             (self.data / "config.toml").write_text(f'meet = {saved}\ndht-router = ["127.0.0.1:{router.getsockname()[1]}"]\n')
             async with Client(self.data, listen=HERE, meet=meet) as node:
                 self.assertEqual("via=" in await node.invite(), asks)

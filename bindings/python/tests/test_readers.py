@@ -109,7 +109,8 @@ class Readers(Nodes):
         sent = [b"%d" % number for number in range(10 * SCALE + 1)]
         for data in sent[:-1]:
             await out.publish(data)
-        await asyncio.sleep(2.5)
+        # Both nodes count whole seconds, each from its own start, which can take nearly two off an age.
+        await asyncio.sleep(4.5)
         topic = await display.subscribe("level")
         await topic.wait_for_peer(timeout=PATIENCE)
         await out.publish(sent[-1])
