@@ -11,8 +11,11 @@ const LONGEST: Duration = Duration::from_secs(u32::MAX as u64);
 /// # Errors
 /// The text is no duration. The message shows some.
 pub fn parse(text: &str) -> Result<Duration, &'static str> {
-    // The library would take `5M` for five months.
-    let duration = humantime::parse_duration(&text.to_ascii_lowercase()).or(Err(EXAMPLES))?;
+    // The library takes `5M` for five months, and many people for five minutes.
+    if text.contains('M') {
+        return Err(EXAMPLES);
+    }
+    let duration = humantime::parse_duration(text).or(Err(EXAMPLES))?;
     Ok(duration.min(LONGEST))
 }
 
@@ -56,7 +59,6 @@ mod tests {
             ("90 seconds", 90_000),
             ("5m", 300_000),
             ("5min", 300_000),
-            ("5M", 300_000),
             ("1min40s", 100_000),
             ("1h 30min", 5_400_000),
             ("1.5 h", 5_400_000),
@@ -79,7 +81,7 @@ mod tests {
 
     #[test]
     fn anything_else_is_refused_with_examples() {
-        for text in ["", "soon", "-5s", "1min30", "1,500s", "1:30", "5 sek"] {
+        for text in ["", "soon", "-5s", "1min30", "1,500s", "1:30", "5 sek", "5M"] {
             for read in [parse, or_seconds, or_millis] {
                 assert_eq!(read(text), Err(EXAMPLES), "{text}");
             }

@@ -6,7 +6,7 @@ use super::{Item, Stop, World};
 use crate::draw::{Chance, Stream};
 use crate::engine::Queue;
 use crate::scenario::graph::choose;
-use crate::scenario::units::{read_share, read_span};
+use crate::scenario::units::read_share;
 use crate::scenario::{Action, Behaviour, Event, LineError};
 use crate::suite::SimSuite;
 use crate::time::{Span, Time};
@@ -22,6 +22,12 @@ pub struct Restores {
     age: Span,
     share: Chance,
     every: Option<Span>,
+}
+
+/// This is an option of the command, so its durations are spelt as all others there.
+fn read_span(text: &str) -> Result<Span, LineError> {
+    let duration = tom_host::duration::or_seconds(text).map_err(|why| LineError(why.into()))?;
+    Ok(Span(duration.as_nanos() as u64))
 }
 
 impl FromStr for Restores {
