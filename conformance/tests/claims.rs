@@ -58,7 +58,7 @@ fn each_of_several_claims_gets_its_own_reports() {
     }
     assert_eq!(folder.path().read_dir().unwrap().count(), 3);
 
-    assert_eq!(suite("run", "true", &[&out]).0, Some(3));
+    assert_eq!(suite("run", "true", &[&out, "--profile=sensor"]).0, Some(3));
     assert!(!report("client").exists(), "an earlier verdict is left");
 }
 

@@ -443,7 +443,7 @@ fn only_selects_an_area_and_the_badge_counts_what_it_leaves_out() {
 
     let nothing = Run::new(&reference(), "client", &["--only=soak"]);
     nothing.assert_incomplete("--only matches no case or area of client@0.3");
-    assert_eq!(nothing.code, Some(0));
+    assert_eq!(nothing.code, Some(2));
     assert_eq!(total(&nothing), total(&area));
 }
 

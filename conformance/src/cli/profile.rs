@@ -15,10 +15,6 @@ pub(super) struct ProfileOption {
 }
 
 impl ProfileOption {
-    pub(super) const fn is_given(&self) -> bool {
-        self.profile.is_some()
-    }
-
     /// The profiles to run. There is at least one.
     pub(super) fn asked_of(&self, port: &str, patience: Duration) -> Result<Vec<Asked>, Fault> {
         if let Some(profile) = &self.profile {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 
 use super::link::NodeOptions;
 use super::missing::missing_cases;
@@ -80,9 +80,7 @@ fn known(path: Option<&Path>) -> Result<BTreeSet<String>> {
 pub(super) fn run(args: &Args) -> Result<u8> {
     if let Some(out) = &args.out {
         remove_reports(out)?;
-        if !args.profile.is_given() {
-            Asked::profile_names().try_for_each(|name| remove_reports(&out.join(name)))?;
-        }
+        Asked::profile_names().try_for_each(|name| remove_reports(&out.join(name)))?;
     }
     match run_profiles(args) {
         Ok(succeeds) => Ok(u8::from(!succeeds)),
@@ -100,6 +98,7 @@ fn run_profiles(args: &Args) -> Result<bool> {
     let known = known(args.known.as_deref())?;
     let profiles = args.profile.asked_of(&args.port, patience)?;
     let mut all_succeed = true;
+    let mut any_matches = false;
     for asked in &profiles {
         let plan = Plan {
             port: &args.port,
@@ -118,10 +117,12 @@ fn run_profiles(args: &Args) -> Result<bool> {
             None => {}
         }
         all_succeed &= succeeds(args, &results);
+        any_matches |= !has_case(&results, "left-out:no-match");
         if args.fail_fast && !results.is_green() {
             break;
         }
     }
+    ensure!(any_matches, "--only matches no case, so nothing was tested");
     Ok(all_succeed)
 }
 
