@@ -108,7 +108,8 @@ pub(super) fn convert(store: &Path, location: &Location) -> Result<bool, Error> 
         if was_a_copy {
             // Its sessions must not pass for the latest, even if this process ends before it has used them.
             let put_back = [(PUT_BACK, Some(Kept::lasting(Vec::new())))];
-            old.log.commit(&put_back.into()).map_err(failed)?;
+            let put_back = put_back.into_iter().collect();
+            old.log.commit(&put_back).map_err(failed)?;
         }
         old.write_head().map_err(failed)?;
     }
