@@ -88,13 +88,20 @@ def by_rule(evidence: list[Evidence]) -> defaultdict[str, list[str]]:
 
 
 def undetected(all_mutants: list[Evidence], all_cases: list[Evidence]) -> Iterator[str]:
-    """A mutant counts as a test of its rule only if a case is on record as detecting it."""
+    """A mutant counts as a test of its rule only if a case or a test of the core is on record as detecting it."""
     results = json.loads((SUITE / "mutants/RESULTS.json").read_bytes())
-    names = {case.name for case in all_cases}
+    case_names = {case.name for case in all_cases}
+    functions = {name for path in ROOT.glob("tom-core/**/*.rs") for name in re.findall(r"\bfn (\w+)", path.read_text("utf-8"))}
+
+    def exists(result: dict[str, str]) -> bool:
+        if result["in"].startswith("tom-core "):
+            return result["by"].rpartition("::")[2] in functions
+        return result["by"] in case_names
+
     for mutant in all_mutants:
         result = results.get(mutant.name, {})
-        if [result.get("rule")] != mutant.rules or result["by"] not in names:
-            yield f"no case is known to detect the mutant {mutant.name}; run `tom-conformance mutants --bless`"
+        if [result.get("rule")] != mutant.rules or not exists(result):
+            yield f"nothing is known to detect {mutant.name}; run `conformance/mutants/run.py --bless --only {mutant.name}`"
 
 
 def faults() -> Iterator[str]:

@@ -6,7 +6,7 @@
     conformance/mutants/every_change.py --own-tests --among survivors.json --out rest.json
 
 Takes the places and replacements from `cargo mutants --list`, builds the reference's port with each of
-them in a copy of the sources, and puts it to the suite. What does not build is not counted. Changes of
+them in a clone of the last commit, and puts it to the suite. What does not build is not counted. Changes of
 wire (not `describe`, which only tells tools what bytes are), crypto, session, delivery and routing;
 `--part k/n` takes every n-th from the k-th on. The cases are those of this checkout: when they change
 meanwhile, what was noticed says nothing, and the end says so. With `--own-tests` tom-core's tests judge
@@ -26,18 +26,23 @@ def changes():
     return json.loads(subprocess.run(command, cwd=ROOT, check=True, stdout=subprocess.PIPE).stdout)
 
 
+def clone(tree):
+    if not tree.exists():
+        subprocess.run(["git", "clone", "--quiet", ROOT, tree], check=True)
+    return tree
+
+
 class Suite:
-    """The suite, and the reference's port in a copy of the sources."""
+    """The suite, and the reference's port in a clone."""
 
     def __init__(self, suite, tree):
-        self.suite, self.tree = suite, tree / "0"
-        command = [suite, "mutants", "--only", "none of them", "--jobs", "1", "--tree", tree]
-        subprocess.run(command, check=True)
+        self.suite, self.tree = suite, clone(tree)
 
     def builds(self):
-        """As `tom-conformance mutants` builds, in the copy it made."""
+        """Each build runs only briefly, so it has no engine and is not optimised."""
         env = {**os.environ, "CARGO_TARGET_DIR": "build", "RUSTFLAGS": "-Awarnings"}
-        command = ["cargo", "build", "--quiet", "-p", "tom-port"]
+        levels = [f"--config=profile.dev.package.{name}.opt-level=0" for name in ("tom-core", "tom-port")]
+        command = ["cargo", "build", "--quiet", "-p", "tom-port", "--no-default-features", *levels]
         return subprocess.run(command, cwd=self.tree, env=env, stderr=subprocess.PIPE).returncode == 0
 
     def notices(self):
@@ -53,9 +58,7 @@ class OwnTests:
     SKIP = ["--skip", "driver_check::", "--skip", "examples::"]
 
     def __init__(self, tree):
-        self.tree = tree
-        if not tree.exists():
-            subprocess.run(["git", "clone", "--quiet", ROOT, tree], check=True)
+        self.tree = clone(tree)
 
     def cargo(self, *words):
         env = {**os.environ, "CARGO_TARGET_DIR": "build", "RUSTFLAGS": "-Awarnings", "CARGO_PROFILE_DEV_DEBUG": "0"}
@@ -92,7 +95,7 @@ def main():
     args = asked.parse_args()
     part, parts = (int(number) for number in args.part.split("/"))
     among = json.loads(args.among.read_text())["survivors"] if args.among else None
-    judge = OwnTests(args.tree / "clone") if args.own_tests else Suite(args.suite, args.tree)
+    judge = OwnTests(args.tree / "clone") if args.own_tests else Suite(args.suite, args.tree / "clone")
     if not judge.builds() or judge.notices():
         sys.exit("the unchanged reference does not pass")
     noticed, unbuilt, survivors = 0, 0, []
