@@ -13,12 +13,11 @@
 //! | `record` | runs nodes in random networks and soak tests; lists the frozen transcripts |
 //! | `behaviour` | judges what a node does among scripted peers, and among real nodes |
 //! | `device` | tests a running node over its Noise link |
-//! | `mutants` | broken variants of the reference, and what noticed each |
 //! | `book` | the book's rules, which of them are tuning, and its terms |
 //! | `output` | all that the program prints |
 //! | `profile` | what a port can claim |
 //!
-//! `generate`, `mutants`, `record::all` and `record::record` need the default feature `generators`.
+//! `generate`, `record::all` and `record::record` need the default feature `generators`.
 #![warn(
     clippy::print_stdout,
     clippy::print_stderr,
@@ -43,8 +42,6 @@ mod files;
 #[cfg(feature = "generators")]
 pub mod generate;
 pub mod judge;
-#[cfg(feature = "generators")]
-pub mod mutants;
 mod output;
 pub mod process;
 pub mod profile;

@@ -276,22 +276,9 @@ pub fn run(
     files: &[(PathBuf, File)],
     transcripts: &[(PathBuf, Transcript)],
 ) -> Result<Results, Fault> {
-    run_with(plan, &BTreeSet::new(), files, transcripts)
-}
-
-/// Like [`run`], but also runs the cases of these extensions.
-///
-/// # Errors
-/// The port does not even say hello, or claims an unknown version.
-pub fn run_with(
-    plan: &Plan<'_>,
-    extensions: &BTreeSet<Extension>,
-    files: &[(PathBuf, File)],
-    transcripts: &[(PathBuf, Transcript)],
-) -> Result<Results, Fault> {
     let asked = Asked::V1(Selection {
         wanted: plan.profile.clone(),
-        extensions: extensions.clone(),
+        extensions: BTreeSet::new(),
     });
     run_observed(plan, &asked, files, transcripts, |_, _| {}).map(Tally::finish)
 }

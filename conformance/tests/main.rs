@@ -6,7 +6,6 @@ mod claims;
 mod closed_output;
 mod common;
 mod lying_ports;
-mod mutants;
 mod other_ports;
 mod process_groups;
 mod reference;

@@ -1,4 +1,4 @@
-//! Stands in for `generate` and `mutants` in a build without them, and says how to get them.
+//! Stands in for `generate` in a build without it, and says how to get it.
 
 use std::ffi::OsString;
 

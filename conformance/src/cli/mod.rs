@@ -12,8 +12,6 @@ mod generate;
 mod left_out;
 mod link;
 mod missing;
-#[cfg(feature = "generators")]
-mod mutants;
 mod new_port;
 mod outcome;
 mod profile;
@@ -33,7 +31,7 @@ use crate::files;
 use crate::output::remark;
 use crate::transcript::{self, Transcript};
 #[cfg(not(feature = "generators"))]
-use {left_out as generate, left_out as mutants};
+use left_out as generate;
 
 /// Checks that an implementation in any language conforms to ToM.
 #[derive(Debug, Parser)]
@@ -59,8 +57,6 @@ enum What {
     Diff(diff::Args),
     /// Write a skeleton for a port in another language
     NewPort(new_port::Args),
-    /// Check that the suite detects broken variants of the reference
-    Mutants(mutants::Args),
     /// Check or write the generated vectors, and check the frozen transcripts
     Generate(generate::Args),
 }
@@ -125,7 +121,6 @@ pub fn main() -> ExitCode {
         What::Explain(args) => explain::run(&args),
         What::Diff(args) => diff::run(&args),
         What::NewPort(args) => new_port::run(&args),
-        What::Mutants(args) => mutants::run(&args),
         What::Generate(args) => generate::run(&args),
     };
     match done {
