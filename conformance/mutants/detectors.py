@@ -146,7 +146,8 @@ class Bench:
         if is_test:
             passed = [detector.name] if b"ok. 1 passed" in done.stdout else []
             failed = [detector.name] if done.returncode != 0 else []
-        elif done.returncode == 2:
+        # A dialogue of another profile matches no case, which also gives that code, but with a report.
+        elif done.returncode == 2 and not (scratch / "results.json").exists():
             raise SystemExit(done.stderr.decode())
         else:
             passed, failed = verdicts(scratch / "results.json")
