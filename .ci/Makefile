@@ -8,8 +8,10 @@ in_turn = $(if $(word 2,$1),$(eval $(word 2,$1): $(firstword $1))$(call in_turn,
 
 QUICK := format spec sizes rooms floors versions one_build verdict python added
 COMPAT := $(call each,compat,data nodes libraries commands interfaces)
-CASE_FILES := $(wildcard $(addprefix ../checks/cases/,$(addsuffix [0-9]*.sh,scripts/ everyday/ ./ guards/ proxy/ presence/ simulator/)))
-CASES := $(call each,cases,$(subst /./,/,$(CASE_FILES:../%=%)))
+# $(call cases_in,FOLDER): a folder that was renamed or emptied must not drop out in silence.
+cases_in = $(or $(patsubst ../%,%,$(wildcard ../checks/cases/$1[0-9]*.sh)),$(error checks/cases/$1 has no cases))
+CASE_FILES := $(foreach folder,scripts/ everyday/ ./ guards/ proxy/ presence/ simulator/,$(call cases_in,$(folder)))
+CASES := $(call each,cases,$(subst /./,/,$(CASE_FILES)))
 CONFORMANCE := $(call each,conformance,released python rust c go)
 HUNT := $(call each,hunt,1..29 30..49 50..70 1..20+--twins)
 WEB_IN_NODE := $(call each,web_smoke,node sdk local sends readers restart codes)
