@@ -170,7 +170,7 @@ def driver():
     code = "\n".join(path.read_text() for path in sorted(core.rglob("*.rs")))
     blocks = "".join(re.findall(r"^impl\b[^{]* Node<.*?^}", code, re.M | re.S))
     methods = re.findall(r"((?:^ +#\[.*\n)*) +pub (?:const )?fn (\w+)", blocks, re.M)
-    calls = {name for attributes, name in methods if not re.search(r"doc\(hidden\)|named-draws", attributes)}
+    calls = {name for attributes, name in methods if not re.search(r"doc\(hidden\)", attributes)}
     first_column = "".join(re.findall(r"^\|[^|]*", section_of(CALLS_PAGE, "Calls"), re.M))
     compare(CALLS_PAGE, "Calls", calls, set(re.findall(r"`(\w+)`", first_column)))
     for heading, enum in NUMBERED.items():

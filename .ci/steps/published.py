@@ -25,11 +25,10 @@ OTHER_PACKAGES = {
 }
 # These features are for the project's own tests and builds. Hosted documentation has all others.
 NOT_FOR_USERS = {
-    "tom-core": {"driver-check", "fuzzing", "named-draws", "sim-suites"},
+    "tom-core": {"driver-check", "fuzzing", "sim-suites"},
     "tom-engine": {"driver-check", "router-bus"},
     "tom-flash": {"simulated"},
     "tom-host": {"paused"},
-    "tom-tape": {"transcripts"},
 }
 CODE_BLOCK = re.compile(r"^ *```.*?^ *```", re.DOTALL | re.MULTILINE)
 CODE_SPAN = re.compile(r"`[^`\n]*`")

@@ -253,23 +253,6 @@ pub struct Settings {
     /// For how many peers the node keeps pair keys: at least 16, and at most 131,072. Default: 4,096. Spec HYB-17.
     #[cfg(feature = "hybrid")]
     pub pairs: u32,
-    /// Whether a full node keeps a send window for each recipient. The conformance profiles describe a node that does
-    /// not. Spec FLW-7.
-    #[cfg(feature = "named-draws")]
-    pub windows: bool,
-    /// Whether the node is hardened. The conformance profiles describe one that is not. Spec: hardening.
-    #[cfg(feature = "named-draws")]
-    #[doc(hidden)]
-    pub hardened: bool,
-    /// Whether the node follows the chapter on merit. The add-on `roles` describes one that does not.
-    #[cfg(feature = "named-draws")]
-    #[doc(hidden)]
-    pub merit: bool,
-    /// Whether the node follows the rules that are newer than the frozen conformance profiles, such as the sender's in
-    /// the chapter on devices. A further such rule uses this switch, and gets none of its own.
-    #[cfg(feature = "named-draws")]
-    #[doc(hidden)]
-    pub devices: bool,
     /// Whether it refuses an envelope for itself from its expiry on, and while it has no wall time. Spec DEV-5.
     #[doc(hidden)]
     pub is_punctual: bool,
@@ -315,14 +298,6 @@ impl Default for Settings {
             resumes_sessions: true,
             #[cfg(feature = "hybrid")]
             pairs: 4_096,
-            #[cfg(feature = "named-draws")]
-            windows: true,
-            #[cfg(feature = "named-draws")]
-            hardened: true,
-            #[cfg(feature = "named-draws")]
-            merit: true,
-            #[cfg(feature = "named-draws")]
-            devices: true,
             is_punctual: false,
             is_device: false,
             owner: None,
@@ -394,43 +369,13 @@ impl Settings {
 
     /// Whether the node keeps a window for each recipient. Spec FLW-7.
     pub(crate) const fn has_windows(&self) -> bool {
-        #[cfg(feature = "named-draws")]
-        if !self.windows {
-            return false;
-        }
         cfg!(feature = "heap") && matches!(self.profile, Profile::Full)
-    }
-
-    /// Whether the node follows the chapter on hardening. Only a conformance port can switch that off.
-    pub(crate) const fn is_hardened(&self) -> bool {
-        #[cfg(feature = "named-draws")]
-        return self.hardened;
-        #[cfg(not(feature = "named-draws"))]
-        true
-    }
-
-    /// Whether the node follows the chapter on merit. Only a conformance port can switch that off.
-    #[cfg(feature = "open")]
-    pub(crate) const fn has_merit(&self) -> bool {
-        #[cfg(feature = "named-draws")]
-        return self.merit;
-        #[cfg(not(feature = "named-draws"))]
-        true
-    }
-
-    /// Whether it follows the sender's rules in the chapter on devices. Only a conformance port can switch that off.
-    pub(crate) const fn serves_devices(&self) -> bool {
-        #[cfg(feature = "named-draws")]
-        if !self.devices {
-            return false;
-        }
-        cfg!(feature = "heap")
     }
 
     /// Whether it has custody of its own envelopes, even if it holds none for others. Spec CUS-24.
     #[cfg(feature = "open")]
     pub(crate) const fn has_own_custody(&self) -> bool {
-        self.serves_devices() && (self.durable || self.deposits)
+        self.durable || self.deposits
     }
 
     /// Whether its terms ask for a narrow window. Spec DEV-23.
@@ -455,16 +400,6 @@ impl Settings {
     pub(crate) fn shuts_out(&self, sender: &PublicKey) -> bool {
         (self.owner.as_ref()).is_some_and(|owner| owner.is_alone && !owner.is(sender))
             && !self.is_recovery_key(sender)
-    }
-
-    /// Spec HRD-1, HRD-2.
-    pub(crate) fn binds_proofs(&self) -> bool {
-        self.is_hardened() && !planted!(UnboundProof)
-    }
-
-    /// Spec HRD-8, HRD-9.
-    pub(crate) fn refuses_downgrades(&self) -> bool {
-        self.is_hardened() && !planted!(NackDowngrades)
     }
 
     #[cfg(feature = "open")]

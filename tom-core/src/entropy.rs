@@ -20,11 +20,6 @@ use zeroize::ZeroizeOnDrop;
 
 use crate::crypto::{Suite, Tom1, wipe};
 
-#[cfg(feature = "named-draws")]
-mod named;
-#[cfg(feature = "named-draws")]
-pub use named::Named;
-
 /// The most bytes drawn under one key.
 const DRAW_MAX: usize = 65_536;
 
@@ -74,33 +69,12 @@ impl fmt::Debug for Seed {
     }
 }
 
-/// What random bytes are for. Spec: conformance, "step".
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Draw {
-    /// The secret of an ephemeral key, 32 bytes.
-    Ephemeral,
-    /// A session id, 4 bytes.
-    Sid,
-    /// The id of a message that waits for a session, 16 bytes.
-    Id,
-    /// The nonce of a reachability probe, 4 bytes.
-    Nonce,
-    /// The nonce of a lookup, 4 bytes.
-    Find,
-    /// The secret of a prekey, 32 bytes.
-    Prekey,
-}
-
 /// One stream of random bytes. A clone would draw the same secrets again, so it is `Clone` only
 /// with the simulator's feature, for snapshots.
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub struct Drbg {
     key: [u8; 32],
     source: Option<Source>,
-    // Boxed to keep nodes small. Cargo unifies features, so nodes that never use this field may
-    // still have it.
-    #[cfg(feature = "named-draws")]
-    named: Option<alloc::boxed::Box<Named>>,
 }
 
 impl Drop for Drbg {
@@ -119,8 +93,6 @@ impl Drbg {
         Self {
             key,
             source: seed.1,
-            #[cfg(feature = "named-draws")]
-            named: None,
         }
     }
 
@@ -130,8 +102,6 @@ impl Drbg {
         Self {
             key: [0; 32],
             source: None,
-            #[cfg(feature = "named-draws")]
-            named: None,
         }
     }
 
@@ -165,19 +135,6 @@ impl Drbg {
             draw.fill(0);
             stream.apply_keystream(draw);
         }
-    }
-
-    /// Fills `out` for the given purpose. A conformance case may supply the value instead.
-    #[inline]
-    pub(crate) fn draw(&mut self, what: Draw, out: &mut [u8]) {
-        #[cfg(feature = "named-draws")]
-        if let Some(named) = &mut self.named
-            && named.take(what, out)
-        {
-            return;
-        }
-        let _ = what;
-        self.fill(out);
     }
 
     /// `N` random bytes.

@@ -181,12 +181,7 @@ extern crate alloc;
 extern crate std;
 
 // The scripts that build packages set this variable.
-#[cfg(any(
-    feature = "driver-check",
-    feature = "fuzzing",
-    feature = "named-draws",
-    feature = "sim-suites"
-))]
+#[cfg(any(feature = "driver-check", feature = "fuzzing", feature = "sim-suites"))]
 const _: () = assert!(
     option_env!("TOM_PACKAGING").is_none(),
     "a package must not have the simulator's fake ciphers, or any other feature of the core that is for tests"

@@ -475,7 +475,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     #[doc(hidden)]
     pub fn set_unconfirmed_time(&mut self, now: Instant, amount: crate::report::Unconfirmed) {
         let has_witness = crate::neighbour::clocks::has_witness(&self.world().cx);
-        if self.settings().serves_devices() && !has_witness {
+        if !has_witness {
             self.clock.set_unconfirmed(now, amount);
         }
     }
@@ -523,30 +523,6 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     #[doc(hidden)]
     pub const fn storage(&self) -> &S {
         &self.storage
-    }
-
-    /// Supplies the values that the following inputs use instead of random draws. Spec CNF-4.
-    #[cfg(feature = "named-draws")]
-    pub fn name_draws(&mut self, named: crate::entropy::Named) {
-        self.world().streams(|rng| rng.name(named.clone()));
-    }
-
-    /// The random draws that used a value from [`Self::name_draws`].
-    #[cfg(feature = "named-draws")]
-    pub fn drawn(&mut self) -> alloc::vec::Vec<crate::entropy::Draw> {
-        let mut drawn = alloc::vec::Vec::new();
-        self.world()
-            .streams(|rng| drawn.extend_from_slice(rng.drawn()));
-        drawn
-    }
-
-    /// The first random draw for which [`Self::name_draws`] supplied no value.
-    #[cfg(feature = "named-draws")]
-    pub fn starved(&mut self) -> Option<crate::entropy::Draw> {
-        let mut starved = None;
-        self.world()
-            .streams(|rng| starved = starved.or(rng.starved()));
-        starved
     }
 }
 

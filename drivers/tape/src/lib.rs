@@ -10,8 +10,6 @@
 mod entry;
 mod recorder;
 mod ring;
-#[cfg(feature = "transcripts")]
-pub mod transcript;
 mod traversal;
 
 pub use entry::{Config, Entry, Frame, Header, Limits, What};

@@ -61,10 +61,9 @@ impl Context<'_> {
     #[inline]
     pub(crate) const fn may_lack_keys(&self) -> bool {
         #[cfg(feature = "open")]
-        if self.config.serves_devices() {
-            return !self.config.durable || self.own.has_unread_keys;
-        }
-        self.config.policy().is_some() && !self.config.durable
+        return !self.config.durable || self.own.has_unread_keys;
+        #[cfg(not(feature = "open"))]
+        false
     }
 
     /// Holders should keep a SEAL that a later run may read.

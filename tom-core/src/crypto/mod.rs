@@ -35,7 +35,7 @@ pub use aad::{DataAad, data_aad, seal_prologue};
 pub(crate) use backend::sha256;
 #[doc(hidden)]
 pub use proof::{ack_secret_bound, binding_sids, hedged_ephemeral, hybrid_agreement};
-pub use proof::{ack_secret_data, ack_secret_seal, commit, verify_proof};
+pub use proof::{ack_secret_seal, commit, verify_proof};
 pub(crate) use scrub::scrub;
 pub use tom1::Tom1;
 

@@ -13,13 +13,8 @@ pub fn ack_secret_seal<C: Suite>(ck: &[u8; 32]) -> [u8; 16] {
     first(&C::hmac(ck, &[b"tom-ack"]))
 }
 
-/// The ACK secret of DATA envelope `n`. `dir` is 0 from initiator to responder, and 1 the other way.
-#[must_use]
-pub fn ack_secret_data<C: Suite>(ack_root: &[u8; 32], dir: u8, n: u32) -> [u8; 16] {
-    first(&C::hmac(ack_root, &[&[dir], &n.to_le_bytes()]))
-}
-
-/// The secret of DATA envelope `n` in a bound session. `sealed` is its ciphertext with the tag. Spec HRD-3.
+/// The ACK secret of DATA envelope `n`. `dir` is 0 from initiator to responder, and 1 the other way. `sealed` is the
+/// ciphertext with its tag. Spec HRD-3.
 #[must_use]
 pub fn ack_secret_bound<C: Suite>(ack_root: &[u8; 32], dir: u8, n: u32, sealed: &[u8]) -> [u8; 16] {
     let nonce = u64::from(dir) << 32 | u64::from(n);

@@ -51,8 +51,7 @@ impl Messages<'_> {
             let waits = message.position.waits() || message.repair_wait().is_some();
             let is_first_of_exchange = cfg!(feature = "hybrid")
                 && message.purpose == Purpose::Exchange
-                && message.sends == 1
-                && cx.config.serves_devices();
+                && message.sends == 1;
             let sent = message.sent.unwrap_or(now);
             message.attempts.taken(now.since(sent));
             // A long copy shows the link's speed rather than its round trip. Spec FLW-37.

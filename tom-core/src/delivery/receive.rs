@@ -129,7 +129,7 @@ impl Messages<'_> {
     fn next_inbox_version(&self, cx: &mut Context<'_>) -> u32 {
         /// Each attempt to write a record raises its version by one.
         const STEP: u32 = 256;
-        let has_earlier = !self.inbox.is_empty() && cx.config.serves_devices();
+        let has_earlier = !self.inbox.is_empty();
         let next = cx.own.inbox_version.wrapping_add(STEP);
         cx.own.inbox_version = if has_earlier { next } else { 0 };
         cx.own.inbox_version

@@ -36,7 +36,7 @@ impl Messages<'_> {
             return Err(BAD.into());
         }
         // A read receipt is no act of the user's. Spec PRT-13.
-        let is_chosen = !cx.config.serves_devices() || restored.purpose == Purpose::Application;
+        let is_chosen = !cfg!(feature = "heap") || restored.purpose == Purpose::Application;
         let contact = session.obtain_contact(cx, &restored.to, is_chosen)?;
         let envelope = cx.out.pool.store(&[restored.envelope]).ok_or(BAD)?;
         let mut cover = restored.cover;

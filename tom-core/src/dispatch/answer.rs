@@ -83,10 +83,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         if let Some((sid, n)) = settled.session {
             // This proof may make room for those that were held. A small outbox hardly fills a window. Spec HRD-9.
-            if cfg!(feature = "heap")
-                && self.cx.config.refuses_downgrades()
-                && self.session.is_full(sid)
-            {
+            if cfg!(feature = "heap") && self.session.is_full(sid) {
                 self.delivery
                     .session_ready(&self.cx, settled.contact, false);
             }
@@ -229,7 +226,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         match code {
             NackCode::NoKey if !self.heeds_no_key(idx) => Ok(None),
             NackCode::NoKey if flow::is_only_behind(self, idx) && self.reseal(idx) => Ok(None),
-            NackCode::NoKey if self.cx.config.refuses_downgrades() => self.on_no_key(idx, contact),
+            NackCode::NoKey if !planted!(NackDowngrades) => self.on_no_key(idx, contact),
             NackCode::NoKey => {
                 if !in_session {
                     self.prekey_refused(idx, contact);

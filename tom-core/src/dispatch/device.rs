@@ -69,7 +69,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     #[inline]
     pub(super) fn issue(&mut self, to: ContactRef, purpose: Purpose) -> Option<Issued> {
         let config = self.cx.config;
-        if !config.serves_devices() || config.is_device || purpose != Purpose::Application {
+        if !cfg!(feature = "heap") || config.is_device || purpose != Purpose::Application {
             return None;
         }
         let latest = Outgoing::issued_to(self.session.contacts.get_mut(to)?)?;

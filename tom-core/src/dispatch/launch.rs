@@ -94,9 +94,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                         return;
                     }
                     // The last request may have been proven without its RESP. Spec HRD-8.
-                    if self.cx.config.refuses_downgrades()
-                        && self.session.is_obstructed(self.cx.now, lane.to)
-                    {
+                    if self.session.is_obstructed(self.cx.now, lane.to) {
                         self.request_if_due(lane.to, expiry);
                     }
                 }

@@ -147,7 +147,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         ports::admit_zero_rtt(self, arrival, &decrypted, bytes)?;
         let has_ports = IfHeap::new(ports::admission(self).is_some());
-        let content = Parsed::parse(self.cx.config, has_ports, bytes, &decrypted.content);
+        let content = Parsed::parse(has_ports, bytes, &decrypted.content);
         let parsed = content.as_ref().ok().copied();
         let mut receipt = Receipt {
             arrival,
@@ -250,7 +250,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 // One of the two nodes may have been restored from a backup. Spec SES-36.
                 let lost = matches!(reason, DropReason::TooOld | DropReason::TooFarAhead);
                 // It may come from another session with this id. Spec HRD-4.
-                let lost = lost || reason == DropReason::BadTag && self.cx.config.is_hardened();
+                let lost = lost || reason == DropReason::BadTag;
                 if lost || reason == DropReason::UnknownSession {
                     if !self.handshakes().awaits_resp_for(sid) {
                         self.cx.nack(arrival, NackCode::NoKey, 0);
@@ -269,7 +269,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .end_renewal_of(decrypted.contact, decrypted.sid);
         }
         let has_ports = IfHeap::new(admission.is_some());
-        let parsed = Parsed::parse(self.cx.config, has_ports, bytes, &decrypted.content)?;
+        let parsed = Parsed::parse(has_ports, bytes, &decrypted.content)?;
         let mut receipt = Receipt {
             arrival,
             id: parsed.orig.unwrap_or(arrival.reference),
@@ -421,16 +421,15 @@ impl Parsed {
     /// Parses the header of an authenticated content.
     #[inline]
     fn parse(
-        config: &Settings,
         has_ports: IfHeap<bool>,
         bytes: &[u8],
         range: &Range<usize>,
     ) -> Result<Self, DropReason> {
         let content = bytes.get(range.clone()).ok_or(DropReason::BadContent)?;
         let checksum = |orig: Option<Reference>| match orig {
-            Some(_) if config.is_hardened() => Checksum::of(content),
+            Some(_) => Checksum::of(content),
             // Any other id is a hash of the envelope.
-            _ => Checksum::default(),
+            None => Checksum::default(),
         };
         if has_ports.is_set()
             && let Some(port) = PortContent::parse(content)

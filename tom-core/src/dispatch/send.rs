@@ -218,7 +218,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let other = MessageId::beginning_a_run(sealed.id.0);
         let is_needed = other != sealed.id
             && post.purpose == Purpose::Application
-            && self.cx.config.serves_devices()
             // Elsewhere few messages are sealed again, and a run's course stays independent of its hashes.
             && (self.cx.config.open.is_some() || self.cx.config.deposits)
             // A sleeping device keeps no order, and pays for each byte.
@@ -241,7 +240,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         };
         // The prekey may be what the recipient has lost, and an empty PAD needs none. Spec HRD-10.
         let skips_prekey = cfg!(feature = "open")
-            && self.cx.config.refuses_downgrades()
             && self.session.is_renewing(request.contact)
             && request.asks_for_session(&self.cx.scratch);
         // Nor does a PAD of the exchange, which has no secret.

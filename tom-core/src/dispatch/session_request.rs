@@ -67,9 +67,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             // The messages that wait for the session may have filled the outbox, and this job needs no room there.
             // Spec HRD-13.
             let (job, frame) = (LinkJob::Request(at), SEAL_OVERHEAD + FRAMING);
-            is_posted
-                || self.cx.config.is_hardened()
-                    && (self.routing).send_control(&mut self.cx, at.handle, frame, job)
+            is_posted || (self.routing).send_control(&mut self.cx, at.handle, frame, job)
         };
         if asked {
             self.session.contacts.note_request(self.cx.now, at);

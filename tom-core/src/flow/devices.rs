@@ -3,7 +3,6 @@
 use super::position::Stage;
 use super::queue::SendQueue;
 use crate::bounded::Idx;
-use crate::config::Settings;
 use crate::context::Context;
 #[cfg(feature = "open")]
 use crate::delivery::Messages;
@@ -25,15 +24,12 @@ pub(crate) enum Size {
 /// `calls_in`: the peer has begun the session, or has named this node as its owner.
 #[inline(always)]
 pub(crate) fn note_terms(
-    config: &Settings,
     contacts: &mut Contacts<'_>,
     at: ContactRef,
     terms: Terms,
     calls_in: bool,
 ) {
-    if config.serves_devices()
-        && let Some(flow) = contacts.get_mut(at).and_then(|it| it.flow.get_mut())
-    {
+    if let Some(flow) = contacts.get_mut(at).and_then(|it| it.flow.get_mut()) {
         let is_small = terms.window == Window::Narrow && terms.max_envelope == MaxEnvelope::B1200;
         flow.outgoing.size = if is_small { Size::Small } else { Size::Large };
         flow.outgoing.calls_in = is_small && (flow.outgoing.calls_in || calls_in);

@@ -338,7 +338,7 @@ impl<'b, 'a> SendQueue<'b, 'a> {
         self.position(restored)?.is_restored = true;
         let message = self.outbox.get(restored)?;
         let (id, port) = (message.id, message.port.header().unwrap_or_default().port);
-        if message.purpose != Purpose::Application || !cx.config.serves_devices() {
+        if message.purpose != Purpose::Application || !cfg!(feature = "heap") {
             return None;
         }
         let others = self.state.of_port(self.outbox, port).skip(1);

@@ -4,7 +4,6 @@ use super::{Router, Source};
 use crate::api::LinkId;
 use crate::bounded::Idx;
 use crate::egress::{Egress, LinkRef, Queue, RoutingJob, relays};
-use crate::entropy::Draw;
 use crate::time::{Instant, Span};
 use crate::wire::{Handle, MAX_REACH_TTL, REACH_UNKNOWN, ReachAnswer, ReachAsk};
 
@@ -70,7 +69,7 @@ impl Router<'_> {
             return false;
         }
         let mut nonce = [0; 4];
-        self.state.rng.draw(Draw::Nonce, &mut nonce);
+        self.state.rng.fill(&mut nonce);
         let nonce = u32::from_le_bytes(nonce);
         let not = match asker {
             Asker::Here => None,

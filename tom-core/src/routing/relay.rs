@@ -67,7 +67,7 @@ impl Router<'_> {
             passed: false,
         };
         let mut copy = self.note_copy(entry, head.attempt);
-        if copy == Copy::Seen && cx.config.serves_devices() {
+        if copy == Copy::Seen && cfg!(feature = "heap") {
             copy = self.note_late_copy(cx.now, arrival);
         }
         let last = match copy {

@@ -85,8 +85,8 @@ impl Router<'_> {
             .returning_mut(reference)
             .ok_or(DropReason::NackUnknown)?;
         // A sleeper answers the copy in a mailbox, even if a later one went elsewhere. Spec DEV-4.
-        let is_recipient = cx.config.serves_devices()
-            && cx.out.link(link).is_some_and(|it| it.handle == entry.dst);
+        let is_recipient =
+            cfg!(feature = "heap") && cx.out.link(link).is_some_and(|it| it.handle == entry.dst);
         if !is_recipient && entry.to.is_none_or(|to| to.id != link.id) {
             return Err(DropReason::BadNack.into());
         }
@@ -131,7 +131,7 @@ impl Router<'_> {
         }
         // A sleeper answers long after the copy that its mailbox has kept. Spec DEV-19.
         let is_from_recipient =
-            cx.config.serves_devices() && cx.out.link_is(link, |it| it.handle == entry.dst);
+            cfg!(feature = "heap") && cx.out.link_is(link, |it| it.handle == entry.dst);
         if entry.to.is_none_or(|to| to.id != link.id) && !is_from_recipient {
             return Err(DropReason::WrongLink.into());
         }

@@ -20,7 +20,7 @@ const BYTES: u8 = ContentKind::Bytes as u8;
 const COMMAND: u8 = 7;
 
 pub(super) const fn owns_devices(config: &Settings) -> bool {
-    config.serves_devices() || CAN_OWN_DEVICES && config.is_device
+    cfg!(feature = "heap") || CAN_OWN_DEVICES && config.is_device
 }
 
 /// When the owner's application has written a command, in 32nds of a second. It wraps around, and 0 is unknown. The

@@ -225,7 +225,6 @@ impl Sessions<'_> {
             return Err(DropReason::InboxFull.into());
         }
         let (secret, proven) = ack_secret::<C>(session, n, sealed, commit, head, &me.handle);
-        let covered = commit.filter(|_| !session.bound);
         let aad = crypto::data_aad(
             Kind::Data.vt(),
             head.flags.byte(),
@@ -233,21 +232,13 @@ impl Sessions<'_> {
             me.public,
             &sid.0,
             n,
-            covered.as_ref().map(|commit| &commit.0),
+            None,
         );
         let (front, tag) = bytes.split_last_chunk_mut().ok_or(DropReason::Truncated)?;
         let body = front.get_mut(at..).ok_or(DropReason::Truncated)?;
-        let foreign = commit.is_some() && !proven;
-        let unused = session.rx.highest().is_none();
-        C::aead_open(key.as_bytes(), u64::from(n), aad.as_bytes(), body, tag).map_err(|_| {
-            // In a bound session every change makes the commitment wrong too. Spec HRD-4.
-            if !session.bound && (unused || foreign) {
-                DropReason::UnknownSession
-            } else {
-                DropReason::BadTag
-            }
-        })?;
-        if foreign {
+        C::aead_open(key.as_bytes(), u64::from(n), aad.as_bytes(), body, tag)
+            .map_err(|_| DropReason::BadTag)?;
+        if commit.is_some() && !proven {
             return Err(DropReason::BadCommit.into());
         }
         let was_always_hybrid = take_mark(session.is_hybrid, body.first_mut());
@@ -308,7 +299,7 @@ impl Sessions<'_> {
                 let end = envelope.len().checked_sub(TAG_LEN)?;
                 let (front, tag) = envelope.split_last_chunk_mut()?;
                 let body = front.get_mut(at..)?;
-                // Its session may be gone, so try the AAD of a bound one and then the other.
+                // A stored envelope may be from a session that was not bound, whose AAD ends with the commitment.
                 let mut opens = |commit: Option<&[u8; 8]>| {
                     let aad = crypto::data_aad(
                         Kind::Data.vt(),

@@ -8,7 +8,6 @@ use super::{
 use crate::config::Settings;
 use crate::crypto::noise::{PAYLOAD2_AT, Responder, Split};
 use crate::crypto::{Suite, binding_sids};
-use crate::entropy::Draw;
 use crate::error::DropReason;
 use crate::flow::IfHeap;
 use crate::identity::{Keys, PublicKey};
@@ -44,10 +43,11 @@ const fn evicts_sessions_in_use(config: &Settings, capacity: u32) -> bool {
     config.has_windows() && capacity >= MANY_SESSIONS
 }
 
-/// Which of its binding ids the peer has chosen, if both ends bind proofs. Spec HRD-2.
-fn binding<C: Suite>(config: &Settings, ck: &[u8; 32], dir: u8, sid: Sid) -> Option<usize> {
-    let ids = config.binds_proofs().then(|| binding_sids::<C>(ck, dir))?;
-    ids.iter().position(|id| *id == sid.0)
+/// Which of its binding ids the peer has chosen. With any other sid, it gets no session. Spec HRD-2.
+fn binding<C: Suite>(ck: &[u8; 32], dir: u8, sid: Sid) -> Option<usize> {
+    binding_sids::<C>(ck, dir)
+        .iter()
+        .position(|id| *id == sid.0)
 }
 
 impl Sessions<'_> {
@@ -86,20 +86,16 @@ impl Sessions<'_> {
             && current.is_some_and(|session| session.handshake.has_resp());
         let evicted = current.is_none() && evicts_sessions_in_use(config, self.sessions.capacity());
         // Its sender's messages wait for this session. Spec HRD-11.
-        let requested = config.refuses_downgrades() && offer.explicit;
+        let requested = offer.explicit;
         // Spec HYB-11.
         let is_stronger =
             offer.is_hybrid.is_set() && current.is_some_and(|session| !session.is_hybrid.is_set());
         if recent && !worn && !lost && !evicted && !requested && !is_stronger {
             return None;
         }
+        let binding = binding::<C>(responder.ck(), 0, offer.sid)?;
         self.make_room(config, at)?;
-        let sid = if config.binds_proofs() {
-            self.binding_sid::<C>(responder.ck(), 1, self.contacts.is_owner(config, at))?
-        } else {
-            self.fresh_sid()
-        };
-        let binding = binding::<C>(config, responder.ck(), 0, offer.sid);
+        let sid = self.binding_sid::<C>(responder.ck(), 1, self.contacts.is_owner(config, at))?;
         let mut noise = [0; NOISE2_LEN];
         if let Some(payload) = noise.get_mut(PAYLOAD2_AT..) {
             let own = RespPayload {
@@ -113,7 +109,7 @@ impl Sessions<'_> {
                 .for_each(|(to, from)| *to = from);
         }
         let mut e = [0; 32];
-        self.state.rng.draw(Draw::Ephemeral, &mut e);
+        self.state.rng.fill(&mut e);
         let split = responder.write2::<C>(&e, &mut noise).ok()?;
         zeroize::Zeroize::zeroize(&mut e);
         crate::crypto::scrub();
@@ -182,7 +178,8 @@ impl Sessions<'_> {
             terms: peer,
         } = RespPayload::parse(inner)?;
         let (at, is_hybrid) = (pending.contact, pending.is_hybrid);
-        let binding = binding::<C>(config, pending.initiator.ck(), 1, peer_sid);
+        let binding =
+            binding::<C>(pending.initiator.ck(), 1, peer_sid).ok_or(DropReason::BadResp)?;
         // The RESP may have been withheld. Spec DEV-25.
         let began = if self.contacts.is_owner(config, at) {
             pending.created
@@ -264,7 +261,7 @@ impl Sessions<'_> {
         config: &Settings,
         at: ContactRef,
         handshake: Handshake,
-        binding: Option<usize>,
+        binding: usize,
         is_hybrid: IfHeap<bool>,
         sid: Sid,
         peer_sid: Sid,
@@ -282,9 +279,8 @@ impl Sessions<'_> {
             peer_sid,
             contact: at,
             handshake,
-            bound: binding.is_some(),
             is_hybrid,
-            has_deadlines: owns_devices(config) && binding >= Some(SIDS_FOR_OWNER),
+            has_deadlines: owns_devices(config) && binding >= SIDS_FOR_OWNER,
             created: now,
             aged: Span::ZERO,
             tx: TxChain::new(k_tx.clone()),
@@ -314,7 +310,7 @@ impl Sessions<'_> {
         if !crossed {
             contact.send = Some(sid);
         }
-        crate::flow::note_terms(config, &mut self.contacts, at, peer, calls_in);
+        crate::flow::note_terms(&mut self.contacts, at, peer, calls_in);
         if cfg!(feature = "heap")
             && let Some(count) = crate::flow::unanswered_requests(&mut self.contacts, at)
         {

@@ -38,7 +38,7 @@ use crate::config::{MAX_ENVELOPE, Settings};
 use crate::context::Context;
 use crate::crypto::noise::Initiator;
 use crate::crypto::{self, Key, Suite};
-use crate::entropy::{Draw, Drbg};
+use crate::entropy::Drbg;
 use crate::flow::IfHeap;
 use crate::identity::{PublicKey, XPublic};
 use crate::policy::Bucket;
@@ -80,8 +80,6 @@ pub(crate) struct Session {
     pub(crate) peer_sid: Sid,
     pub(crate) contact: ContactRef,
     pub(crate) handshake: Handshake,
-    /// Its proofs depend on their envelopes' content. Spec HRD-2.
-    pub(crate) bound: bool,
     /// Its handshake had a pair key. Spec HYB-1.
     pub(crate) is_hybrid: IfHeap<bool>,
     /// Its peer is a device of this node, whose commands carry a deadline. Spec DEV-25.
@@ -153,12 +151,8 @@ impl Session {
 
     /// The ACK secret of DATA `n` in the direction `dir`. `sealed` is its ciphertext with the tag.
     fn ack_secret<C: Suite>(&self, dir: u8, n: u32, sealed: &[u8]) -> [u8; 16] {
-        let root = self.ack_root.as_bytes();
-        if self.bound {
-            crypto::ack_secret_bound::<C>(root, dir, n, sealed)
-        } else {
-            crypto::ack_secret_data::<C>(root, dir, n)
-        }
+        let sealed = if planted!(UnboundProof) { &[] } else { sealed };
+        crypto::ack_secret_bound::<C>(self.ack_root.as_bytes(), dir, n, sealed)
     }
 
     /// Whether the peer could follow another message. Spec SES-21.
@@ -262,17 +256,6 @@ impl Sessions<'_> {
         let in_use = self.sessions.find(&sid).is_some()
             || self.pending.iter().any(|(_, pending)| pending.sid.0 == sid);
         !in_use && sid != [0; 4]
-    }
-
-    /// A random session id.
-    fn fresh_sid(&mut self) -> Sid {
-        loop {
-            let mut sid = [0; 4];
-            self.state.rng.draw(Draw::Sid, &mut sid);
-            if self.is_free(sid) {
-                return Sid(sid);
-            }
-        }
     }
 
     /// A session id that tells the peer that this node binds proofs, and whether it is the owner. Spec HRD-1, DEV-25.

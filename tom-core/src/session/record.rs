@@ -27,7 +27,7 @@ const HAS_KNOWN: u8 = 1 << 2;
 /// Set if the application has never written to the session's contact.
 const WITH_STRANGER: u8 = 1 << 3;
 
-/// Set if the session is bound. Spec HRD-2.
+/// Set in every record that is written. A session without it is not used for sending. Spec HRD-2.
 const BOUND: u8 = 1 << 4;
 
 /// Set if the session is hybrid. Spec HYB-1.
@@ -138,9 +138,9 @@ fn write(
     let mut w = RecordWriter::new(out)?;
     let bits = u8::from(session.handshake.is_initiator())
         | u8::from(session.handshake.is_open()) << 1
-        | HAS_KNOWN;
+        | HAS_KNOWN
+        | BOUND;
     let bits = bits | if peer.chosen { 0 } else { WITH_STRANGER };
-    let bits = bits | if session.bound { BOUND } else { 0 };
     let bits = bits
         | if session.has_deadlines {
             HAS_DEADLINES
@@ -218,6 +218,11 @@ pub(crate) fn read<C: Suite>(bytes: &[u8], now: Instant, unix: u64) -> Option<Re
     let issued = Issued(if bits & HAS_ISSUED == 0 { 0 } else { r.u32()? });
     let rx = RxChain::import(r.rest(), now)?;
     let age = Span::from_secs(unix.saturating_sub(created.as_secs()));
+    let least_age = if bits & BOUND == 0 {
+        SESSION_LIFE
+    } else {
+        Span::ZERO
+    };
     let session = Session {
         sid,
         peer_sid,
@@ -226,11 +231,10 @@ pub(crate) fn read<C: Suite>(bytes: &[u8], now: Instant, unix: u64) -> Option<Re
             handle: peer.handle(),
         },
         handshake: Handshake::after_restart(bits & 1 != 0, bits & 2 != 0),
-        bound: bits & BOUND != 0,
         is_hybrid: IfHeap::new(bits & HYBRID != 0),
         has_deadlines: bits & HAS_DEADLINES != 0,
         created: now,
-        aged: age,
+        aged: age.max(least_age),
         tx,
         rx,
         ack_root,

@@ -49,18 +49,13 @@ impl Sessions<'_> {
             device.note_issued(restored.issued);
         }
         let sid = restored.session.sid;
-        // A hardened peer answers a request at once, so no message need leave as a SEAL. Another may take a
-        // minute, but the programs of classical nodes count on sessions. Spec HRD-14.
-        let awaits_session = restored.session.bound || cx.config.policy().is_none();
-        if renews
-            && awaits_session
-            && let Some(contact) = self.contacts.get_mut(contact)
-        {
+        // The peer answers a request at once, so no message need leave as a SEAL. Spec HRD-14.
+        if renews && let Some(contact) = self.contacts.get_mut(contact) {
             contact.renew = true;
         }
         let terms = restored.session.peer;
         let calls_in = restored.session.peer_calls_in();
-        crate::flow::note_terms(cx.config, &mut self.contacts, contact, terms, calls_in);
+        crate::flow::note_terms(&mut self.contacts, contact, terms, calls_in);
         if !self.restore_session(contact, restored.session, version) {
             return Err(BAD.into());
         }

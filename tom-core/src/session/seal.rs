@@ -5,7 +5,6 @@ use super::{ContactRef, Cover, LentKey, Me, Offered, Sealing, Sessions, own_term
 use crate::config::{CARRIED_BY_ALL, Settings};
 use crate::crypto::noise::{self, Reopen};
 use crate::crypto::{self, Key, Suite, TAG_LEN};
-use crate::entropy::Draw;
 use crate::error::{Misuse, Refusal};
 use crate::flow::IfHeap;
 use crate::identity::{Keys, SharedSecret, WeakKey, XPublic};
@@ -133,21 +132,17 @@ impl Sessions<'_> {
             None if port_header(scratch).is_some_and(|header| header.has(PortHeader::SESSION)) => {
                 Ok(self.hold(request))
             }
-            None if config.refuses_downgrades()
+            None if !planted!(NackDowngrades)
                 && self.is_obstructed(now, request.contact)
                 && !request.asks_for_session(scratch) =>
             {
                 Ok(self.hold(request))
             }
             None => {
-                let offer = self.may_offer(config, request.contact).then(|| {
-                    // The handshake gives a binding id later.
-                    if config.binds_proofs() {
-                        Sid([0; 4])
-                    } else {
-                        self.fresh_sid()
-                    }
-                });
+                // The handshake gives a binding id later.
+                let offer = self
+                    .may_offer(config, request.contact)
+                    .then_some(Sid([0; 4]));
                 if offer.is_some() && self.pending.is_full() {
                     let oldest = self.pending.oldest();
                     oldest.into_iter().for_each(|idx| self.drop_pending(idx));
@@ -216,7 +211,7 @@ impl Sessions<'_> {
     /// size limit. Relays and the recipient might refuse it as a 0-RTT message. Spec ENV-8.
     pub(crate) fn hold(&mut self, request: SealRequest) -> Sealed {
         let mut id = [0; 16];
-        self.state.rng.draw(Draw::Id, &mut id);
+        self.state.rng.fill(&mut id);
         let cover = if request.cover.is(Sealing::AwaitsKey) {
             request.cover
         } else {
@@ -267,12 +262,7 @@ impl Sessions<'_> {
             .put_mark(session.is_hybrid.is_set(), scratch.get_mut(at));
         let (n, key) = session.tx.take::<C>().ok_or(gone)?;
         let dir = session.dir_out();
-        // In a bound session the commitment depends on the ciphertext, so it cannot be in the AAD. Spec HRD-3.
-        let (mut secret, mut commit) = ([0; 16], [0; 8]);
-        if !session.bound {
-            secret = session.ack_secret::<C>(dir, n, &[]);
-            commit = crypto::commit::<C>(request.expiry, &handle, &secret);
-        }
+        // The commitment depends on the ciphertext, so it cannot be in the AAD. Spec HRD-3.
         let aad = crypto::data_aad(
             Kind::Data.vt(),
             head.flags.byte(),
@@ -280,16 +270,14 @@ impl Sessions<'_> {
             &recipient,
             &session.peer_sid.0,
             n,
-            (!session.bound).then_some(&commit),
+            None,
         );
         let len = end + TAG_LEN;
         let sealed = scratch.get_mut(at..len).ok_or(too_long)?;
         let (body, tag) = sealed.split_last_chunk_mut().ok_or(too_long)?;
         *tag = C::aead_seal(key.as_bytes(), u64::from(n), aad.as_bytes(), body);
-        if session.bound {
-            secret = session.ack_secret::<C>(dir, n, sealed);
-            commit = crypto::commit::<C>(request.expiry, &handle, &secret);
-        }
+        let secret = session.ack_secret::<C>(dir, n, sealed);
+        let commit = crypto::commit::<C>(request.expiry, &handle, &secret);
         let n16 = (n & 0xFFFF) as u16;
         emit_data_head(scratch, &head, session.peer_sid, n16, Some(Commit(commit)))
             .map_err(|_| too_long)?;
@@ -367,14 +355,12 @@ impl Sessions<'_> {
             &recipient,
         );
         let mut e = [0; 32];
-        self.state.rng.draw(Draw::Ephemeral, &mut e);
-        if config.is_hardened() {
-            let payload = scratch.get(payload_at..len - TAG_LEN).ok_or(too_long)?;
-            e = crypto::hedged_ephemeral::<C>(&e, &prologue, payload);
-        }
+        self.state.rng.fill(&mut e);
+        let plaintext = scratch.get(payload_at..len - TAG_LEN).ok_or(too_long)?;
+        e = crypto::hedged_ephemeral::<C>(&e, &prologue, plaintext);
         let is_to_owner = config.is_owner(&recipient);
         let mut bind = |ck: &[u8; 32], payload: &mut [u8]| {
-            if offer.is_some() && config.binds_proofs() {
+            if offer.is_some() {
                 offer = self.binding_sid::<C>(ck, 0, is_to_owner);
                 if let (Some(sid), Some([_pflags, slot @ ..])) =
                     (offer, payload.first_chunk_mut::<{ 1 + Sid::LEN }>())

@@ -33,11 +33,6 @@ pub struct Config {
     pub stores_peers: bool,
     /// Whether a durable node sends the proof for a confirmed message only once the message's record is stored.
     pub proof_waits_for_store: bool,
-    /// Whether each outgoing message names its predecessor, so that the recipient can keep them in order. This adds 8
-    /// bytes to a message that is sent while another is under way. Only the tests that replay a bare core's
-    /// transcripts through a driver turn it off.
-    #[doc(hidden)]
-    pub numbers_messages: bool,
     /// How much may wait in a durable node's store when the core is full. The driver then has to answer
     /// [`Output::Load`](crate::Output::Load). Default: nothing.
     pub spool: Option<SpoolLimits>,
@@ -63,7 +58,6 @@ impl Default for Config {
             stores_decisions: false,
             stores_peers: false,
             proof_waits_for_store: false,
-            numbers_messages: true,
             spool: None,
             ports: true,
             files: false,

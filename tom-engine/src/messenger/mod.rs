@@ -150,7 +150,7 @@ impl<K: Keys> Messenger<K> {
             news: News::default(),
             twin: None,
             records: Records::new(is_durable, config),
-            outbox: Outbox::new(Drbg::new(seed, "ids"), config.numbers_messages),
+            outbox: Outbox::new(Drbg::new(seed, "ids")),
             arrivals: Arrivals::new(!is_durable),
             restored: RestoredInbox::default(),
             unkept: UnkeptTimer::default(),

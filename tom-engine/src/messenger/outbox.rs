@@ -26,17 +26,14 @@ use crate::{Output, Port, StoreKey};
 #[derive(Debug)]
 pub(crate) struct Outbox {
     numbering: Numbering,
-    /// If not, the core draws the ids.
-    numbers_messages: bool,
     /// How old the core's messages were when it got them.
     earlier_age: SortedMap<MessageId, Span>,
 }
 
 impl Outbox {
-    pub(super) fn new(rng: Drbg, numbers_messages: bool) -> Self {
+    pub(super) fn new(rng: Drbg) -> Self {
         Self {
             numbering: Numbering::new(rng),
-            numbers_messages,
             earlier_age: SortedMap::new(),
         }
     }
@@ -44,8 +41,7 @@ impl Outbox {
     /// The id that follows that of the last message under way, which lets the recipient put them in order. `None` if
     /// the message begins a run. Spec ORD-1.
     pub(super) fn next_id(&mut self, party: Handle, last: Option<MessageId>) -> Option<MessageId> {
-        let last = self.numbering.newest(party, last);
-        let last = last.filter(|_| self.numbers_messages)?;
+        let last = self.numbering.newest(party, last)?;
         Some(self.numbering.following(party, last))
     }
 

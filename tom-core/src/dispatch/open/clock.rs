@@ -98,11 +98,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if by > 0 {
             self.doubt_commands();
         }
-        let taken_back = if self.cx.config.serves_devices() {
-            self.cx.clock.note_step(self.cx.now, by)
-        } else {
-            0
-        };
+        let taken_back = self.cx.clock.note_step(self.cx.now, by);
         let step = ClockStep { by, taken_back };
         self.delivery.shift_expiries(&mut self.cx, step, |cx, id| {
             if let Some(mut custody) = self.open.custody() {

@@ -193,7 +193,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let (place, dst, own) = match custody.check_proof::<C>(proof)? {
             Proven::Nothing => return Ok(false),
             Proven::Before => {
-                custody.on_repeated_proof(&self.cx, proof.reference);
+                custody.on_repeated_proof(proof.reference);
                 return Ok(true);
             }
             Proven::Held { place, dst, own } => (place, dst, own),

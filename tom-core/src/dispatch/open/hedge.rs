@@ -26,8 +26,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let is_first_copy = query.attempt == 0 && message.sends == 0;
         let is_awaited = message.purpose != Purpose::Protocol && !message.trace;
         let is_relayed = |link: &Link| link.handle != query.dst && is_cheap(link);
-        let config = self.cx.config;
-        if !is_first_copy || !is_awaited || !config.serves_devices() || config.unlisted {
+        if !is_first_copy || !is_awaited || self.cx.config.unlisted {
             return None;
         }
         self.cx.out.link_is(first, is_relayed).then_some(())?;

@@ -51,7 +51,7 @@ impl<K: Keys, C: Suite> Prekeys for World<'_, K, C> {
         if kid.is_none_or(|kid| *kid == 0) {
             return false;
         }
-        if !self.cx.config.refuses_downgrades()
+        if planted!(NackDowngrades)
             && let Some(mut prekeys) = self.open.prekeys()
         {
             prekeys.lost(at.handle);
@@ -76,7 +76,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     pub(super) fn remember_prekey(&mut self, handle: Handle, peer_record: &Beat<'_>) {
         if self.session.contacts.0.find(&peer_record.key).is_some()
             && let Some(mut prekeys) = self.open.prekeys()
-            && prekeys.learn(self.cx.config, handle, peer_record)
+            && prekeys.learn(handle, peer_record)
         {
             self.seal_to_prekey(handle);
         }
@@ -85,7 +85,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Whether a contact has run without its records since it last named its prekey. Spec PRE-14.
     pub(super) fn has_turned_volatile(&mut self, at: ContactRef) -> Option<bool> {
         let session = self.session.in_use(self.cx.now, at);
-        let session = session.filter(|it| !it.peer.persists && self.cx.config.serves_devices())?;
+        let session = session.filter(|it| !it.peer.persists)?;
         let age = session.age(self.cx.now);
         let begun = self.cx.unix()?.saturating_sub(age.as_secs());
         Some(u64::from(self.open.prekeys()?.signed_at(at.handle)?) <= begun)
@@ -166,7 +166,7 @@ impl Network<'_> {
             && let Some(peer) = overlay.ring.peers.get(handle)
             && let Some(peer_record) = peer.peer_record()
         {
-            prekeys.learn(cx.config, handle, &peer_record);
+            prekeys.learn(handle, &peer_record);
         }
         prekeys.of(handle, u64::from(expiry) + cx.config.skew.as_secs())
     }

@@ -143,7 +143,6 @@ impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
         let dst = message.contact.handle;
         message.attempt == 1
             && message.taken_by().is_none()
-            && (self.cx.config.punches() || self.cx.config.serves_devices())
             && self
                 .routing
                 .well_linked_to(&self.cx, dst)

@@ -101,9 +101,6 @@ impl<'b, 'a> Withdrawals<'b, 'a> {
     }
 
     fn send_withdraws(&mut self, dst: Handle, references: &[Reference], links: &[Option<LinkRef>]) {
-        if !self.cx.config.serves_devices() {
-            return;
-        }
         for &at in links.iter().flatten() {
             for &reference in references {
                 let job = LinkJob::Withdraw(Withdraw { dst, reference });

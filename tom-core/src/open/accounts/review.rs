@@ -25,9 +25,6 @@ pub(super) struct Review {
 impl Accounts<'_> {
     #[inline]
     pub(super) fn plan_review(&mut self, cx: &Context<'_>, units: u32) {
-        if !cx.config.has_merit() {
-            return;
-        }
         let is_record_stale = self.is_record_stale();
         let review = &mut self.state.review;
         review.unreviewed = review.unreviewed.saturating_add(units);

@@ -68,7 +68,7 @@ fn sealed_len(message: &Message) -> u32 {
 
 fn is_phone(cx: &Context<'_>) -> bool {
     let open = cx.config.open.as_ref();
-    cx.config.serves_devices() && open.is_some_and(|open| open.service == PHONE_SERVICE)
+    open.is_some_and(|open| open.service == PHONE_SERVICE)
 }
 
 /// Whether a message has a reason to go into custody before the usual wait is over. Spec CUS-27.
@@ -87,7 +87,7 @@ impl Custody<'_> {
 
     /// A relay has found no way for a message of this node.
     pub(crate) fn on_no_route(&mut self, cx: &Context<'_>, message: &mut Message) {
-        if cx.config.serves_devices() && !message.had_no_route.is_set() {
+        if !message.had_no_route.is_set() {
             message.had_no_route = IfHeap::new(true);
             self.deposit_by(cx, cx.now.max(message.accepted.plus(EARLY)));
         }

@@ -336,7 +336,7 @@ impl Custody<'_> {
             self.state.refusals.note(item);
         }
         // A later run of the recipient may have the key. Spec LET-8.
-        let heeds_arg = is_unreadable || code == NackCode::NoKey && cx.config.serves_devices();
+        let heeds_arg = is_unreadable || code == NackCode::NoKey;
         let may_be_read_later = heeds_arg && arg == NO_KEY_FOR_NOW;
         if (code == NackCode::Full || may_be_read_later)
             && cx.config.has_windows()
@@ -400,15 +400,14 @@ impl Custody<'_> {
     }
 
     /// Nobody else may know of the copies that this holder has given. Spec CUS-9.
-    fn must_tell_replicas(&self, cx: &Context<'_>, reference: Reference) -> bool {
+    fn must_tell_replicas(&self, reference: Reference) -> bool {
         let proof = self.proofs.by_key(&reference.0);
-        let has_replicas = proof.is_some_and(|it| !it.is_own && it.replicas != ReplicaSet::EMPTY);
-        has_replicas && cx.config.serves_devices()
+        proof.is_some_and(|it| !it.is_own && it.replicas != ReplicaSet::EMPTY)
     }
 
     /// Another node has sent a proof that is known here, and so tells the other holders too.
-    pub(crate) fn on_repeated_proof(&mut self, cx: &Context<'_>, reference: Reference) {
-        if !self.must_tell_replicas(cx, reference) {
+    pub(crate) fn on_repeated_proof(&mut self, reference: Reference) {
+        if !self.must_tell_replicas(reference) {
             self.mark_announced(reference);
         }
     }
@@ -436,7 +435,7 @@ impl Custody<'_> {
             }
             // The holder that handed it over tells the nearest member, which tells its leaf set.
             let has_handed_over = from == Some(dst) || over == Some(link);
-            let must_tell = has_handed_over || self.must_tell_replicas(cx, proof.reference);
+            let must_tell = has_handed_over || self.must_tell_replicas(proof.reference);
             if must_tell || reach.is_nearest(cx, dst) {
                 self.tell_soon(cx, reach, place);
             } else {

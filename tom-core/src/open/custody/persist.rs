@@ -180,7 +180,7 @@ impl Custody<'_> {
         if let Some(item) = self.items.by_key_mut(&new.reference.0) {
             item.replicas = ReplicaSet::RESTORED;
         }
-        if cx.config.serves_devices() && (has_left_some || !is_held && new.own.is_none()) {
+        if has_left_some || !is_held && new.own.is_none() {
             self.state.unread_until = cx.now.plus(MAX_LIFE);
         }
         let wait = reach.jitter(TURN);

@@ -105,7 +105,6 @@ impl Custody<'_> {
     /// Makes sure that an envelope's place has a list. Without one, a later run could not tell whether the envelope has
     /// had no holder or unknown ones.
     pub(super) fn open_list(&mut self, cx: &mut Context<'_>, reference: Reference) -> Option<Idx> {
-        cx.config.serves_devices().then_some(())?;
         let &Item {
             place,
             dst,
@@ -180,7 +179,6 @@ impl Custody<'_> {
         reference: Reference,
         node: Handle,
     ) -> Option<()> {
-        cx.config.serves_devices().then_some(())?;
         let list = self.open_list(cx, reference);
         let index = list.and_then(|list| self.enter_in_list(cx, list, node));
         let replicas = &mut self.items.by_key_mut(&reference.0)?.replicas;

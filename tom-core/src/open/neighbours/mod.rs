@@ -78,8 +78,7 @@ impl Neighbour {
 
     /// Whether it is a member that has been there for a day and behaves. Spec: merit, "Who validates".
     pub(crate) fn is_established(&self, cx: &Context<'_>) -> bool {
-        cx.config.has_merit()
-            && self.trusted_position().is_some()
+        self.trusted_position().is_some()
             && cx
                 .out
                 .link_is(self.at, |link| link.open.accounts.is_past_probation())

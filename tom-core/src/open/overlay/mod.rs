@@ -83,8 +83,6 @@ impl Store {
         let (rules, mut tasks) = (settings.open?, Schedule::default());
         // Until there is a link, only tidying is scheduled.
         tasks.schedule(PeriodicTask::Tidy, now.plus(Span::from_secs(10)));
-        // The seeds that reproduce known faults depend on how much is drawn before the ring's secret.
-        let _skipped = [make.rng.next_u64(), make.rng.next_u64()];
         Some(Self {
             peers: peers::Store::new(rules.peers, &mut make, now),
             neighbours: neighbours::Store::new(&mut make),

@@ -16,7 +16,7 @@ use super::maker::Maker;
 use crate::bounded::Idx;
 use crate::config::Settings;
 use crate::crypto::{Key, Suite};
-use crate::entropy::{Draw, Drbg};
+use crate::entropy::Drbg;
 use crate::identity::{Keys, PublicKey, SharedSecret, Signature, WeakKey, XPublic};
 use crate::policy::push_evicting;
 use crate::report::TableUsage;
@@ -125,7 +125,7 @@ impl Prekeys<'_> {
             kid = next(kid);
         }
         let mut secret = Key::new([0; 32]);
-        self.state.rng.draw(Draw::Prekey, secret.as_mut_bytes());
+        self.state.rng.fill(secret.as_mut_bytes());
         let public = XPublic(C::x25519_base(secret.as_bytes()));
         self.add(Own {
             kid,
@@ -182,9 +182,9 @@ impl Prekeys<'_> {
     }
 
     /// Notes the prekey of a valid peer record, or that it has none. Returns whether the prekey is new. Spec HRD-12.
-    pub(crate) fn learn(&mut self, config: &Settings, handle: Handle, record: &Beat<'_>) -> bool {
+    pub(crate) fn learn(&mut self, handle: Handle, record: &Beat<'_>) -> bool {
         let signed = record.head.time;
-        if config.refuses_downgrades()
+        if !planted!(NackDowngrades)
             && let Some(known) = self.known.by_key_mut(&handle.0)
             && known.signed < signed
         {

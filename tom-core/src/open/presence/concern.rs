@@ -38,7 +38,7 @@ impl Concern for Attendance<'_> {
     fn streams(&mut self, _: &mut impl FnMut(&mut Drbg)) {}
 
     fn on_neighbours(&mut self, cx: &mut Context<'_>) {
-        if let Some(unix) = cx.unix().filter(|_| cx.config.has_merit()) {
+        if let Some(unix) = cx.unix() {
             self.state.visit.plan(cx.now, day_of(unix));
             self.state.wake_for_visit();
         }

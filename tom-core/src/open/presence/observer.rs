@@ -52,8 +52,7 @@ fn record_key(handle: Handle) -> RecordKey {
 fn persist(cx: &mut Context<'_>, entry: &mut Entry) {
     let has_anchor = entry.claims.current.is_some_and(|claim| claim.version > 0);
     // An observer that is off every night would otherwise never count a second day.
-    let has_lasted = entry.days > 1 || entry.stored > 0 || entry.age(cx.now) >= HOUR;
-    let has_history = has_lasted && cx.config.has_merit();
+    let has_history = entry.days > 1 || entry.stored > 0 || entry.age(cx.now) >= HOUR;
     if cx.config.keeps_records() && (has_anchor || has_history) {
         entry.stored = entry.stored.saturating_add(1);
         cx.out

@@ -199,11 +199,9 @@ impl Attendance<'_> {
                         && send(cx, ring, at, RoleFrame::PresenceAsk(key));
                 }
             }
-            if cx.config.has_merit() {
-                self.state
-                    .visit
-                    .note_claim(cx.now, today, !homes.is_empty());
-            }
+            self.state
+                .visit
+                .note_claim(cx.now, today, !homes.is_empty());
             let owner = &mut self.state.owner;
             owner.tries = owner.tries.map(|tries| tries.saturating_add(1));
             let calm = ring.jitter(if sent { HOUR } else { ring.rules.epoch });

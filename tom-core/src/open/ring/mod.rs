@@ -61,7 +61,7 @@ pub(crate) use upkeep::Upkeep;
 use crate::bounded::HeapTable;
 use crate::config::NetworkSettings;
 use crate::context::Context;
-use crate::entropy::{Draw, Drbg};
+use crate::entropy::Drbg;
 use crate::open::maker::Maker;
 use crate::open::neighbours::Neighbours;
 use crate::open::peers::{Peers, SERVER};
@@ -213,7 +213,7 @@ impl Ring<'_> {
     /// Draws a nonce for a request.
     pub(crate) fn draw_nonce(&mut self) -> u32 {
         let mut nonce = [0; 4];
-        self.rng.draw(Draw::Find, &mut nonce);
+        self.rng.fill(&mut nonce);
         u32::from_le_bytes(nonce)
     }
 

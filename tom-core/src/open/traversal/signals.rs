@@ -3,7 +3,6 @@
 use super::{Need, PATIENCE, Phase, Punch, RESP_WAIT, Traversal};
 use crate::bounded::Idx;
 use crate::context::Context;
-use crate::entropy::Draw;
 use crate::identity::PublicKey;
 use crate::policy::backoff;
 use crate::time::{Instant, Span};
@@ -119,7 +118,7 @@ impl Traversal<'_> {
             let wait = Span::from_millis(MAX_WAIT.min(offer.wait.into()));
             self.enter(idx, Phase::Round(0), cx.now.plus(wait));
         } else {
-            self.state.rng.draw(Draw::Id, &mut ours.token);
+            self.state.rng.fill(&mut ours.token);
             ours.wait = MAX_WAIT.min(rtt.as_millis() / 2) as u16;
             self.enter(idx, Phase::Offered, cx.now.plus(PATIENCE));
         }

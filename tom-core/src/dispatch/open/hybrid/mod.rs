@@ -80,9 +80,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
 
     fn note_full(&mut self, at: ContactRef) {
         let now = self.cx.now;
-        if self.cx.config.serves_devices() {
-            (self.key_exchange(at)).with_pair(Policy::Any, |pair| pair.note_full(now));
-        }
+        (self.key_exchange(at)).with_pair(Policy::Any, |pair| pair.note_full(now));
     }
 
     fn ask_sender(&mut self, at: ContactRef) {
