@@ -26,6 +26,13 @@ class Order:
     sensor: Sensor
     # The node does not tell the text of a command from before the bridge's start.
     text: str | None
+    # Empty until the node has accepted it.
+    message_id: str = ""
+
+
+def reference(message_id: str) -> str:
+    """An id without its second half, which changes if the node is upgraded from 0.7."""
+    return message_id[:16]
 
 
 class Commands:
@@ -33,6 +40,7 @@ class Commands:
         self.broker = broker
         self.sensors = sensors
         self.expiry = expiry
+        # By reference.
         self.under_way: dict[str, Order] = {}
 
     def take_next(self, node: Node) -> None:
@@ -85,8 +93,9 @@ class Commands:
             return
         if life_s < MAX_LIFE_S:
             self.expiry.look_again()
-        self.under_way[answer["id"]] = order
-        self.report(order, "pending", id=answer["id"])
+        order.message_id = answer["id"]
+        self.under_way[reference(order.message_id)] = order
+        self.report(order, "pending", id=order.message_id)
 
     def fault_of(self, command: Command) -> str | None:
         if not 0 < len(command.payload) <= MAX_COMMAND_BYTES:
@@ -100,28 +109,28 @@ class Commands:
 
     def on_event(self, node: Node, event: dict[str, Any]) -> None:
         if event.get("event") == "message":
-            self.advance(event["id"], event["state"])
+            self.advance(reference(event["id"]), event["state"])
         elif event.get("event") == "missed":
             self.catch_up(node)
 
     def catch_up(self, node: Node) -> None:
         """Learns what has happened while the bridge heard no events."""
-        outbox = {message["id"]: message["to"] for message in node.ask(do="outbox")}
-        for message_id in [it for it in self.under_way if it not in outbox]:
-            path = node.ask(do="path", id=message_id)
-            self.advance(message_id, path["state"] if path else "unknown")
-        for message_id, address in outbox.items():
-            if address in self.sensors and len(self.under_way) < MAX_UNDER_WAY:
-                order = Order(self.sensors[address], None)
-                self.under_way.setdefault(message_id, order)
+        outbox = {reference(it["id"]): it for it in node.ask(do="outbox")}
+        for key in [it for it in self.under_way if it not in outbox]:
+            path = node.ask(do="path", id=key)
+            self.advance(key, path["state"] if path else "unknown")
+        for key, message in outbox.items():
+            if message["to"] in self.sensors and len(self.under_way) < MAX_UNDER_WAY:
+                order = Order(self.sensors[message["to"]], None, message["id"])
+                self.under_way.setdefault(key, order)
 
-    def advance(self, message_id: str, state: str) -> None:
-        order = self.under_way.get(message_id)
+    def advance(self, key: str, state: str) -> None:
+        order = self.under_way.get(key)
         if order is None:
             return
-        self.report(order, state, id=message_id)
+        self.report(order, state, id=order.message_id)
         if state in SETTLED:
-            del self.under_way[message_id]
+            del self.under_way[key]
 
     def expire(self, order: Order, why: str) -> None:
         log.warning("dropped a command for %s: %s", order.sensor.address, why)

@@ -19,7 +19,7 @@ use tom_core::entropy::Seed;
 use tom_core::time::Instant;
 use tom_embed::tom_engine::Output;
 use tom_embed::tom_engine::api::{Event, State};
-use tom_embed::{Engine, Identity, Options, id_bytes};
+use tom_embed::{Engine, Identity, Options};
 
 const PAYLOAD: [u8; 200] = [7; 200];
 const UNIX_MS: i64 = 1_800_000_000_000;
@@ -75,7 +75,7 @@ impl Pair for Rust {
                 self.0[1 - end].packet(at(now), to, &mut bytes).unwrap();
             }
             tom_embed::Polled::Output(Output::Message(message)) => {
-                let id = id_bytes(message.id.reference);
+                let id = message.id.id_bytes();
                 self.0[end].done(at(now), id).unwrap();
             }
             tom_embed::Polled::Output(Output::Event(Event::Message {

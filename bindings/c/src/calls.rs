@@ -348,7 +348,6 @@ pub unsafe extern "C" fn tom_call(
 
 /// Confirms that you have safely received the message `id`. The sender then gets its proof.
 /// A durable node instead sends the proof once the record is stored, and repeats unconfirmed messages at a restart.
-/// If messages of several senders have this id, none counts as confirmed until you have called this for each.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_done(node: *mut tom_node, now: i64, id: *const u8) -> c_int {
     // SAFETY: the crate's contract.

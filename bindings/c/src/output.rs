@@ -6,8 +6,8 @@ use std::net::SocketAddr;
 
 use socket2::SockAddr;
 use tom_core::api::Event;
+use tom_embed::Polled;
 use tom_embed::tom_engine::{Output, api};
-use tom_embed::{Polled, id_bytes};
 use zeroize::Zeroizing;
 
 use crate::errors::*;
@@ -90,7 +90,7 @@ impl State {
         match output {
             Output::Message(message) => {
                 next = Described::new(TOM_OUT_MESSAGE, message.payload);
-                next.out.id = id_bytes(message.id.reference);
+                next.out.id = message.id.id_bytes();
                 next.out.peer = self.addresses.text(message.from);
                 next.out.value = message.in_session.into();
                 next.out.event = message.port.number().cast_signed();
@@ -153,12 +153,8 @@ impl State {
         let (out, addresses) = (&mut described.out, &mut self.addresses);
         out.event = event.code().into();
         match event {
-            Event::Message { id, state } => {
-                (out.id, out.value) = (id_bytes(id.reference()), state.code().into())
-            }
-            Event::Kept { id, holders } => {
-                (out.id, out.value) = (id_bytes(id.reference()), holders.into())
-            }
+            Event::Message { id, state } => (out.id, out.value) = (id.0, state.code().into()),
+            Event::Kept { id, holders } => (out.id, out.value) = (id.0, holders.into()),
             Event::Session { peer }
             | Event::NoPrekey { peer }
             | Event::Neighbour { peer, .. }

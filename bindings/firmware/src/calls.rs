@@ -10,7 +10,7 @@ use tom_core::time::{Instant, Span};
 use tom_device::{MAX_PACKET, Page, SendError, Sleep};
 
 use crate::handle::{Call, Handle};
-use crate::structs::{Code, Id, PageFields, SleepFields, checked_size, id_of};
+use crate::structs::{Code, Id, PageFields, SleepFields, checked_size};
 
 const ADDRESS_LEN: usize = 64;
 
@@ -55,7 +55,7 @@ pub(crate) unsafe extern "C" fn tom_device_send(
         let message = Outgoing::new(to, payload).lifetime(lifetime);
         let result = call.device.send(now, message, &mut call.firmware);
         if let (Ok(sent) | Err(SendError::NotStored(sent)), Some(id)) = (result, id) {
-            id.write(id_of(sent.reference()));
+            id.write(sent.0);
         }
         match result {
             Ok(_) => Ok(()),

@@ -5,7 +5,7 @@ use core::net::SocketAddr;
 
 use tom_core::api::Incoming;
 use tom_core::error::{Misuse, Refusal};
-use tom_core::wire::{MessageId, Reference};
+use tom_core::wire::MessageId;
 use tom_device::{Application, Error, Host, Page};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,12 +79,8 @@ pub(crate) unsafe fn read_sized<T>(pointer: *const T) -> Result<T, Code> {
     unsafe { checked_size(pointer).map(|_| pointer.read()) }
 }
 
-/// A message's id, which is the same at both ends: its reference, twice.
-pub(crate) type Id = [[u8; Reference::LEN]; 2];
-
-pub(crate) const fn id_of(reference: Reference) -> Id {
-    [reference.0; 2]
-}
+/// A message's id, which is the same at both ends.
+pub(crate) type Id = [u8; 16];
 
 #[derive(Clone, Copy)]
 #[repr(C)]
@@ -140,7 +136,7 @@ impl Firmware {
             size: size_of::<Command<'_>>() as u32,
             is_repeat,
             from: message.from.as_bytes(),
-            id: &id_of(message.id.reference),
+            id: &message.id.id_bytes(),
             payload: message.payload.as_ptr(),
             len: message.payload.len(),
         };
@@ -164,7 +160,7 @@ impl Application for Firmware {
 
     fn on_outcome(&mut self, id: MessageId, is_proven: bool) {
         if let Some(call) = self.callbacks.on_outcome {
-            call(self.callbacks.context, &id_of(id.reference()), is_proven);
+            call(self.callbacks.context, &id.0, is_proven);
         }
     }
 

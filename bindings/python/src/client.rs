@@ -8,7 +8,6 @@ use tokio::sync::watch;
 use tom::{
     Client, Delivery, DeliveryId, Error, Invite, MessageId, Outgoing, Port, Report, Sending, api,
 };
-use tom_embed::id_bytes;
 
 use crate::call::Call;
 use crate::carrier::Described;
@@ -80,11 +79,8 @@ impl Node {
     }
 
     fn mark_read(&self, sender: &str, id: &[u8]) -> PyResult<Call> {
-        let (client, from) = (self.0.clone(), parse::<tom::Address>("address", sender)?);
-        let id = DeliveryId {
-            sender: from.handle(),
-            reference: MessageId(array("an id", id)?).reference(),
-        };
+        let (client, from) = (self.0.clone(), parse("address", sender)?);
+        let id = DeliveryId::from_id_bytes(array("an id", id)?);
         Ok(Call::new(async move {
             client.read(from, id).await.map_err(raised)
         }))
@@ -103,7 +99,7 @@ impl Node {
             let outbox = client.outbox().await.map_err(raised)?;
             let outbox = outbox.iter().map(|message| {
                 let fields = (
-                    id_bytes(message.id.reference()),
+                    message.id.0,
                     message.to.to_string(),
                     message.state.name(),
                     message.left.as_secs_f64(),
@@ -200,11 +196,7 @@ impl Progress {
 impl Progress {
     fn now(&self) -> ([u8; 16], &'static str, u8) {
         let (now, _) = *self.0.borrow();
-        (
-            id_bytes(now.id.reference()),
-            now.state().name(),
-            now.holders,
-        )
+        (now.id.0, now.state().name(), now.holders)
     }
 
     fn protection(&self) -> Option<&'static str> {
@@ -233,7 +225,7 @@ impl Held {
             .0
             .as_ref()
             .ok_or_else(|| invalid("no message is held"))?;
-        let id = id_bytes(message.id.reference);
+        let id = message.id.id_bytes();
         make(
             py,
             "Message",

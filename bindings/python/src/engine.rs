@@ -11,7 +11,7 @@ use tom_embed::tom_core::api::Outgoing;
 use tom_embed::tom_core::config::Name;
 use tom_embed::tom_core::time::{Instant, Span, UnixTime};
 use tom_embed::tom_engine::{CarrierId, Output, StoreKey, api};
-use tom_embed::{Error, Identity, Options, Polled, id_bytes};
+use tom_embed::{Error, Identity, Options, Polled};
 
 use crate::carrier::Described;
 use crate::convert::{Object, RefusedError, array, class, duration, invalid, make, parse, score};
@@ -177,10 +177,6 @@ impl Engine {
         self.inner.send(instant(now)?, message).map_err(raised)
     }
 
-    fn message_id(&self, id: &[u8]) -> PyResult<[u8; 16]> {
-        array("an id", id)
-    }
-
     #[pyo3(name = "_call")]
     fn call(&mut self, now: f64, json: &str) -> PyResult<u64> {
         let id = self
@@ -230,7 +226,7 @@ fn convert(py: Python<'_>, polled: Polled) -> Option<Object> {
             py,
             "Message",
             (
-                id_bytes(message.id.reference),
+                message.id.id_bytes(),
                 message.from.to_string(),
                 message.payload,
                 message.in_session,

@@ -6,7 +6,6 @@ use pyo3::prelude::*;
 use tokio::sync::Mutex;
 use tom::Error;
 use tom::api::Event;
-use tom_embed::id_bytes;
 
 use crate::call::Call;
 use crate::convert::{Object, make, raised};
@@ -48,11 +47,7 @@ impl Broadcasts {
 )]
 pub(crate) fn convert(py: Python<'_>, event: &Event) -> Object {
     match event {
-        Event::Message { id, state, .. } => make(
-            py,
-            "StateChanged",
-            (id_bytes(id.reference()), state.0.name()),
-        ),
+        Event::Message { id, state, .. } => make(py, "StateChanged", (id.0, state.0.name())),
         Event::NeighbourUp { peer, .. } => make(py, "Neighbour", (peer.to_string(), true)),
         Event::NeighbourDown { peer, .. } => make(py, "Neighbour", (peer.to_string(), false)),
         _ => {

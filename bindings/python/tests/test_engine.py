@@ -105,7 +105,6 @@ class Engines(unittest.TestCase):
         sent = alice.send(self.now, bob.address, b"hi")
         self.run_until(StateChanged(sent, "delivered"))
         self.assertEqual([it.id for it in self.outputs if isinstance(it, Message)], [sent])
-        self.assertEqual(alice.message_id(sent), sent)
         absent = Engine(bytes(32), 0).address
         waiting = alice.send(self.now, absent, b"hi")
         self.assertEqual([it["id"] for it in self.call(alice, {"do": "outbox"})], [waiting.hex()])

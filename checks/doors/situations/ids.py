@@ -1,4 +1,6 @@
-"""A message has one id of 32 digits, whichever door shows it."""
+"""A message has one id of 32 digits, whichever door shows it. Its second half is that of its sender."""
+
+# Covers: DRV-49
 
 from ..scene import Scene, restart
 from ..table import situation
@@ -17,6 +19,7 @@ def sent(scene: Scene) -> None:
 def received(scene: Scene) -> None:
     door, friend = scene.door, scene.friend
     first, second = (friend.send_for_id(door.address, text) for text in ("first", "second"))
+    expect("the second half of the next id", second[16:], first[16:])
     expect("the id at the recipient", door.take_id(), first)
     door.stop()
     restart(door)

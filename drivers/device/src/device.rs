@@ -118,6 +118,11 @@ enum StoreHealth {
     Broken,
 }
 
+/// The id that the application gets for a message of this device, and that the recipient sees. Spec DRV-49.
+fn public_id(id: MessageId, sender: &PublicKey) -> MessageId {
+    MessageId(id.sent_by(sender.handle()).id_bytes())
+}
+
 /// A node with its link and its records. See the [crate](crate).
 pub struct Device<'m, T: Storage, L, R = Volatile> {
     pub(crate) node: &'m mut Node<&'m mut T>,
@@ -214,6 +219,7 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
     }
 
     /// Accepts a message. With records, it is in the flash when this succeeds, and so outlives a power cut. Spec DRV-30.
+    /// The bytes of the result are the id that the recipient sees.
     pub fn send(
         &mut self,
         now: Instant,
@@ -221,6 +227,7 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
         app: &mut dyn Application,
     ) -> Result<MessageId, SendError> {
         let id = self.accept(now, message).map_err(SendError::Refused)?;
+        let id = public_id(id, self.node.public());
         if self.records.cursor().is_some() && !self.drain(now, app) {
             return Err(SendError::NotStored(id));
         }
@@ -382,12 +389,11 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
             }
             Output::Notify(Event::Message {
                 id,
-                state: MessageState::Delivered,
-            }) => turn.app.on_outcome(id, true),
-            Output::Notify(Event::Message {
-                id,
-                state: MessageState::Expired,
-            }) => turn.app.on_outcome(id, false),
+                state: state @ (MessageState::Delivered | MessageState::Expired),
+            }) => {
+                let id = public_id(id, turn.node.public());
+                turn.app.on_outcome(id, state == MessageState::Delivered);
+            }
             Output::Persist(record) => {
                 if let Some(time) = turn.node.time(now) {
                     self.records.clock(time);

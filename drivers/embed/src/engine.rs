@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::net::SocketAddr;
 
-use tom_core::api::{Outgoing, Protection, Role, SocketId};
+use tom_core::api::{DeliveryId, Outgoing, Protection, Role, SocketId};
 use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::report::Score;
@@ -14,7 +14,6 @@ use tom_engine::StoreKey;
 use tom_engine::api::RequestId;
 use tom_host::Identity;
 
-use crate::ids::{Unconfirmed, id_bytes};
 use crate::{Error, Options};
 
 /// The wire counts seconds in 32 bits. A later time, in milliseconds, is a mistake of units.
@@ -28,7 +27,6 @@ pub struct Engine {
     pub(crate) durable: bool,
     /// At most one for each transfer.
     pub(crate) file_jobs: VecDeque<tom_engine::FileJob>,
-    pub(crate) unconfirmed: Unconfirmed,
     /// The longest packet of each attached carrier, or 0 for a byte stream. The engine bounds their number.
     pub(crate) carriers: BTreeMap<u32, usize>,
     /// The latest output for a carrier.
@@ -48,7 +46,6 @@ impl Engine {
             inner: built.map_err(|_| Error::Range)?,
             durable: options.durable,
             file_jobs: VecDeque::new(),
-            unconfirmed: Unconfirmed::default(),
             carriers: BTreeMap::new(),
             carried: Vec::new(),
         })
@@ -153,8 +150,7 @@ impl Engine {
 
     /// Queues a message, and returns its id. On a durable node, it is neither safe nor sent until its record is stored.
     pub fn send(&mut self, now: Instant, message: Outgoing<'_>) -> Result<[u8; 16], Error> {
-        let id = self.inner.send(checked(now)?, message)?;
-        Ok(id_bytes(id.reference()))
+        Ok(self.inner.send(checked(now)?, message)?.0)
     }
 
     /// Starts a [request](tom_engine::api::request) that is given as JSON. Its reply comes from
@@ -165,20 +161,15 @@ impl Engine {
 
     /// Confirms that the application has safely received a message. A volatile node then acknowledges it. A durable
     /// node acknowledges it when its record is stored, and never earlier.
-    ///
-    /// If messages of several senders have this id, none counts as confirmed until there has been a call for each.
     pub fn done(&mut self, now: Instant, id: [u8; 16]) -> Result<(), Error> {
-        checked(now)?;
-        for message in self.unconfirmed.confirm(id).ok_or(Error::UnknownId)? {
-            self.inner.confirm(now, message)?;
-        }
-        Ok(())
+        let id = DeliveryId::from_id_bytes(id);
+        Ok(self.inner.confirm(checked(now)?, id)?)
     }
 
     /// How a received message was encrypted. `None` once it is [`done`](Self::done), and for an unknown id.
-    #[must_use]
-    pub fn protection(&self, id: [u8; 16]) -> Option<Protection> {
-        self.unconfirmed.protection(id)
+    pub fn protection(&mut self, id: [u8; 16]) -> Option<Protection> {
+        let id = DeliveryId::from_id_bytes(id);
+        self.inner.core().protection_of(id)
     }
 
     /// Answers an [`Output::Store`](tom_engine::Output::Store). After a failure the record is offered again.

@@ -25,14 +25,12 @@
 mod carrier;
 mod engine;
 mod error;
-mod ids;
 mod options;
 mod output;
 
 pub use carrier::{CarrierError, CarrierOptions, Medium};
 pub use engine::Engine;
 pub use error::Error;
-pub use ids::id_bytes;
 pub use options::Options;
 pub use output::Polled;
 pub use tom_core;

@@ -43,10 +43,6 @@ impl Engine {
                 self.file_jobs.push_back(job);
                 return self.poll();
             }
-            Some(Output::Message(message)) => {
-                self.unconfirmed.insert(&message);
-                Polled::Output(Output::Message(message))
-            }
             Some(output) => Polled::Output(output),
         })
     }

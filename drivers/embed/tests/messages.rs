@@ -40,12 +40,13 @@ fn a_node_talks_with_one_that_takes_only_hybrid_messages() {
     converse(&mut net);
 }
 
+// Covers: DRV-49
 #[test]
-fn a_sender_who_copies_an_id_makes_no_false_proof() {
+fn two_senders_with_one_reference_have_different_ids_and_are_proven_apart() {
     let mut net = Net::empty();
     net.start(1, [1; 32], options(|_| {}));
     net.hosts[1].unconfirmed = Some(Vec::new());
-    // Two senders with one seed draw the same id.
+    // Two senders with one seed draw the same reference.
     let [id, copy] = [0, 2].map(|host| {
         net.starts = 1;
         net.start(host, [host as u8; 32], options(|_| {}));
@@ -53,14 +54,25 @@ fn a_sender_who_copies_an_id_makes_no_false_proof() {
         net.call(host, |it, now| it.peer(now, &address(1), &[place(1)]));
         id
     });
-    assert_eq!(id, copy);
+    assert_eq!(id[..8], copy[..8]);
+    assert_ne!(id, copy);
     net.run(20);
-    assert_eq!(net.hosts[1].unconfirmed, Some(vec![id, id]));
-    for is_last in [false, true] {
-        net.call(1, |it, now| it.done(now, id));
-        net.run(20);
-        assert_eq!([0, 2].map(|host| net.is_proven(host, id)), [is_last; 2]);
-    }
+    let received = net.hosts[1].unconfirmed.as_ref().unwrap();
+    assert!(received.len() == 2 && received.contains(&id) && received.contains(&copy));
+    let proofs = |net: &Net| [net.is_proven(0, id), net.is_proven(2, copy)];
+
+    net.call(1, |it, now| it.done(now, copy));
+    let now = net.now;
+    assert_eq!(
+        net.engine(1).done(now, copy),
+        Err(tom_embed::Error::UnknownId)
+    );
+    net.run(20);
+    assert_eq!(proofs(&net), [false, true]);
+
+    net.call(1, |it, now| it.done(now, id));
+    net.run(20);
+    assert_eq!(proofs(&net), [true, true]);
 }
 
 #[test]

@@ -7,7 +7,7 @@ use tom_core::api::{Event, MessageState, Outgoing};
 use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
-use tom_embed::{Engine, Error, Identity, Options, Polled, id_bytes};
+use tom_embed::{Engine, Error, Identity, Options, Polled};
 use tom_engine::{Output, StoreKey};
 
 use crate::network::Network;
@@ -111,7 +111,7 @@ impl Net {
 
     pub(crate) fn is_proven(&self, host: usize, sent: [u8; 16]) -> bool {
         self.hosts[host].events.iter().any(|event| {
-            matches!(event, Event::Message { id, state: MessageState::Delivered } if id_bytes(id.reference()) == sent)
+            matches!(event, Event::Message { id, state: MessageState::Delivered } if id.0 == sent)
         })
     }
 
@@ -169,7 +169,7 @@ impl Host {
                     packets.push((to, bytes));
                 }
                 Polled::Output(Output::Message(message)) => {
-                    let id = id_bytes(message.id.reference);
+                    let id = message.id.id_bytes();
                     self.received.push(message.payload);
                     if let Some(unconfirmed) = &mut self.unconfirmed {
                         unconfirmed.push(id);

@@ -231,7 +231,7 @@ fn a_message_has_one_id_a_time_and_your_name_for_its_sender() {
     let off = time.duration_since(before).as_secs();
     let took = jiff::Timestamp::now().duration_since(before).as_secs();
     assert!((-2..=took + 2).contains(&off), "{off} s off");
-    // Any second half of an id will do, since its recipient cannot know it.
+    // The node knows its own handle, so it does not compare the second half of an id.
     let away = Dir::new("told-away");
     let (_, away, _) = away.run(&["id"]);
     let send = ["--data", two.from.text(), "send", "--no-wait", away.trim()];

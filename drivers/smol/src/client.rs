@@ -41,7 +41,7 @@ pub struct Status {
 
 /// A decrypted and authenticated message.
 pub struct Message {
-    /// The message's stable id.
+    /// The message's id. It displays as the 32 digits that its sender sees.
     pub id: DeliveryId,
     /// The authenticated sender.
     pub from: PublicKey,

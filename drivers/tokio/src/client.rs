@@ -296,7 +296,7 @@ impl Client {
     /// # Errors
     /// The node has no room for the receipt now, or was shut down.
     pub async fn read(&self, from: PublicKey, id: DeliveryId) -> Result<(), Error> {
-        self.call(request::Read::new(from.into(), id.reference.into()))
+        self.call(request::Read::new(from.into(), id.into()))
             .await
             .map(drop)
     }
@@ -306,8 +306,7 @@ impl Client {
     /// # Errors
     /// The node was shut down.
     pub async fn message_path(&self, id: MessageId) -> Result<Option<MessagePath>, Error> {
-        self.in_pump(move |pump| pump.engine.core().message_path(id))
-            .await
+        self.in_pump(move |pump| pump.engine.message_path(id)).await
     }
 
     /// Returns a snapshot of the node: its links, counters, role and more.

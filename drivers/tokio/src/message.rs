@@ -28,7 +28,7 @@ use crate::pump::Durable;
 
 /// A decrypted and authenticated message.
 pub struct Message {
-    /// The message's stable id. It displays as its sender's does, and both convert to an [`Id`](crate::api::Id).
+    /// The message's id, which no other sender can use. It displays as the [`Id`](crate::api::Id) that its sender sees.
     pub id: DeliveryId,
     /// The authenticated sender.
     pub from: PublicKey,
@@ -118,7 +118,7 @@ impl Message {
     /// The node has no room for the receipt now, or was shut down.
     pub async fn read(&self) -> Result<(), Error> {
         let commands = self.commands.upgrade().ok_or(Error::Stopped)?;
-        let read = Read::new(self.from.into(), self.id.reference.into());
+        let read = Read::new(self.from.into(), self.id.into());
         Command::call(&commands, read.into()).await.map(drop)
     }
 }

@@ -18,7 +18,7 @@ pub struct Ticket {
 
 /// Identifies a delivered message by its sender and the reference of its first envelope.
 ///
-/// It displays as the same 32 digits as the sender's [`MessageId`]. Those leave out the sender.
+/// It displays as the message's id: the 32 digits of [`id_bytes`](Self::id_bytes).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct DeliveryId {
     /// The sender's handle.
@@ -28,7 +28,27 @@ pub struct DeliveryId {
 }
 
 impl DeliveryId {
-    /// The sender and the reference as bytes: unique among all messages of all senders.
+    /// The id that every interface shows at both ends: the reference, and then the sender's handle. It is unique
+    /// among all messages of all senders. Spec DRV-49.
+    #[must_use]
+    pub const fn id_bytes(&self) -> [u8; 16] {
+        let [a, b, c, d, e, f, g, h] = self.reference.0;
+        let [i, j, k, l, m, n, o, p] = self.sender.0;
+        [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p]
+    }
+
+    /// The inverse of [`id_bytes`](Self::id_bytes).
+    #[must_use]
+    pub const fn from_id_bytes(bytes: [u8; 16]) -> Self {
+        let [a, b, c, d, e, f, g, h, sender @ ..] = bytes;
+        Self {
+            sender: Handle(sender),
+            reference: Reference([a, b, c, d, e, f, g, h]),
+        }
+    }
+
+    /// The message's key in tables and records. The sender comes first, so that its messages sort together.
+    #[doc(hidden)]
     #[must_use]
     pub const fn to_bytes(&self) -> [u8; 16] {
         let [a, b, c, d, e, f, g, h] = self.sender.0;
@@ -39,7 +59,16 @@ impl DeliveryId {
 
 impl fmt::Display for DeliveryId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{0}{0}", self.reference)
+        write!(f, "{}{}", self.reference, self.sender)
+    }
+}
+
+impl MessageId {
+    /// The id under which the recipient gets this message of `sender`.
+    #[must_use]
+    pub const fn sent_by(self, sender: Handle) -> DeliveryId {
+        let reference = self.reference();
+        DeliveryId { sender, reference }
     }
 }
 

@@ -67,8 +67,8 @@ name! {
 name! {
     /// The 16-byte identity of an envelope, computed from its bytes and never transmitted with it.
     ///
-    /// It displays as the message's id that every interface shows at both ends: the [reference](Self::reference), twice.
-    /// The recipient does not always learn the second half.
+    /// Only its [reference](Self::reference) tells a node's messages apart and reaches the recipient, so it displays as
+    /// those 16 digits. They begin the id that both ends show, which [`sent_by`](Self::sent_by) gives.
     MessageId, 16
 }
 name! {
@@ -80,7 +80,7 @@ shown_in_hex!(Handle, Reference, Sid, Commit, Stamp);
 
 impl fmt::Display for MessageId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{0}{0}", self.reference())
+        fmt::Display::fmt(&self.reference(), f)
     }
 }
 

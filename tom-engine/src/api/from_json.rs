@@ -128,14 +128,10 @@ macro_rules! parsed_from_text {
 
 parsed_from_text!(Address, Hex, Id);
 
-/// JSON has only the first half, so the rest is zeros. Compare the result as an [`Id`].
 impl FromJson for MessageId {
     #[inline]
     fn from_json(json: &Value) -> Result<Self, Malformed> {
-        let Id(reference) = Id::from_json(json)?;
-        let mut bytes = [0; 16];
-        bytes[..8].copy_from_slice(&reference.0);
-        Ok(Self(bytes))
+        Id::from_json(json).map(Self::from)
     }
 }
 

@@ -61,10 +61,10 @@ text_value! {
 }
 
 text_value! {
-    /// A message's id, which is the same at both ends. The recipient knows only the first half of a [`MessageId`],
-    /// so that half is written twice. When an id is read, its second half is ignored and may be missing.
+    /// A message's id, which is the same at both ends: 16 digits of its reference, and 16 of its sender's handle.
+    /// A request knows the sender, so there the second half is not compared and may be missing.
     #[derive(Copy)]
-    Id(Reference) { "pattern": "^([0-9a-fA-F]{16}){1,2}$" }
+    Id(DeliveryId) { "pattern": "^([0-9a-fA-F]{16}){1,2}$" }
 }
 
 text_value! {
@@ -174,21 +174,59 @@ impl FromStr for Hex {
     }
 }
 
-impl From<MessageId> for Id {
-    fn from(id: MessageId) -> Self {
-        Self(id.reference())
+impl Id {
+    /// The first half, which tells one sender's messages apart.
+    #[must_use]
+    pub const fn reference(self) -> Reference {
+        self.0.reference
+    }
+
+    /// The message that a request means, if it names this id and the sender `from`.
+    ///
+    /// # Errors
+    /// The request has given the id's second half in place of the first.
+    #[doc(hidden)]
+    pub fn received_from(self, from: PublicKey) -> Result<DeliveryId, RequestError> {
+        let (sender, reference) = (from.handle(), self.reference());
+        // A sender may choose its handle as a reference. The whole id must then work, or it could stop a listener.
+        if reference.0 == sender.0 && self.0.sender != sender {
+            return Err(RequestError::input(
+                "this `id` names only the sender; give all 32 digits of the message's id, or the first 16",
+            ));
+        }
+        Ok(DeliveryId { sender, reference })
     }
 }
 
-impl From<DeliveryId> for Id {
-    fn from(id: DeliveryId) -> Self {
-        Self(id.reference)
+/// For those that an [`Engine`](crate::Engine) gives out, which end in its handle. One from the core's own reports
+/// needs [`MessageId::sent_by`] instead.
+impl From<MessageId> for Id {
+    fn from(id: MessageId) -> Self {
+        Self(DeliveryId::from_id_bytes(id.0))
+    }
+}
+
+impl From<Id> for MessageId {
+    fn from(id: Id) -> Self {
+        Self(id.0.id_bytes())
+    }
+}
+
+/// Only the first half, for a request.
+impl From<Reference> for Id {
+    fn from(reference: Reference) -> Self {
+        let sender = Handle::NONE;
+        Self(DeliveryId { sender, reference })
     }
 }
 
 impl fmt::Display for Id {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write_hex([self.0.0; 2].as_flattened(), f)
+        if self.0.sender.is_none() {
+            write_hex(&self.reference().0, f)
+        } else {
+            write_hex(&self.0.id_bytes(), f)
+        }
     }
 }
 
@@ -197,9 +235,12 @@ impl FromStr for Id {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let bytes = text.parse().map_or(Vec::new(), |Hex(bytes)| bytes);
-        match bytes.as_chunks() {
-            ([reference] | [reference, _], []) => Ok(Self(Reference(*reference))),
-            _ => Err(format!(
+        if let Ok(whole) = bytes[..].try_into() {
+            return Ok(Self(DeliveryId::from_id_bytes(whole)));
+        }
+        match bytes[..].try_into() {
+            Ok(half) => Ok(Reference(half).into()),
+            Err(_) => Err(format!(
                 "`{text}` is no id of a message: those have 32 digits"
             )),
         }

@@ -51,7 +51,11 @@ pub(crate) struct Base<K: Keys> {
 impl<K: Keys> Base<K> {
     pub(crate) fn new(node: Node<Heap, K>, stores_decisions: bool, now: Instant) -> Self {
         Self {
-            outputs: Outputs::new(node.settings().durable, stores_decisions),
+            outputs: Outputs::new(
+                node.public().handle(),
+                node.settings().durable,
+                stores_decisions,
+            ),
             node,
             now,
             started: now,

@@ -4,12 +4,12 @@ use alloc::vec::Vec;
 
 use tom_core::api::{Gateway, MessageState, Protection};
 use tom_core::identity::{Keys, PublicKey};
-use tom_core::report::PeerInfo;
-use tom_core::wire::MessageId;
+use tom_core::report::{MessagePath, PeerInfo};
+use tom_core::wire::{MessageId, Reference};
 
 use super::Base;
 use crate::Port;
-use crate::api::{Id, reply};
+use crate::api::reply;
 
 impl<K: Keys> Base<K> {
     /// The neighbour through which a guest or a closed node reaches the open network.
@@ -18,14 +18,24 @@ impl<K: Keys> Base<K> {
         crate::HAS_CARRIERS.then(|| self.node.gateway())?
     }
 
-    pub(crate) fn path(&mut self, id: Id) -> Option<reply::Path> {
-        let in_core = self.path_in_core(id);
-        in_core.or_else(|| Some(reply::Path::of_end(id, self.outputs.resumed.end_of(id.0)?)))
+    pub(crate) fn path(&mut self, reference: Reference) -> Option<reply::Path> {
+        self.path_in_core(reference).or_else(|| {
+            let end = self.outputs.resumed.end_of(reference)?;
+            let id = self.outputs.public_id(reference);
+            Some(reply::Path::of_end(id.into(), end))
+        })
     }
 
-    fn path_in_core(&mut self, id: Id) -> Option<reply::Path> {
-        let id = self.node.whole_id(id.0)?;
-        let mut path = reply::Path::from(self.node.message_path(id)?);
+    pub(crate) fn message_path(&mut self, reference: Reference) -> Option<MessagePath> {
+        let id = self.node.whole_id(reference)?;
+        let mut path = self.node.message_path(id)?;
+        path.id = self.outputs.public_id(reference);
+        Some(path)
+    }
+
+    fn path_in_core(&mut self, reference: Reference) -> Option<reply::Path> {
+        let id = self.node.whole_id(reference)?;
+        let mut path = reply::Path::from(self.message_path(reference)?);
         if path.state.0 == MessageState::Expired {
             path.recalling_at = Some(self.node.unconfirmed_holders(id));
             path.recall_unverified = self.node.is_recall_unverified(id).then_some(true);

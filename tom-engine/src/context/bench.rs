@@ -49,7 +49,7 @@ impl Bench {
             contacts: ContactList::new(crate::testing::key(number), &Config::default()),
             live: Live::new(256, 4_096),
             news: News::default(),
-            outputs: Outputs::new(true, true),
+            outputs: Outputs::new(crate::testing::key(number).handle(), true, true),
             sent: Vec::new(),
             last_id: 0,
         }

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use tom_core::api::{DeliveryId, Outgoing};
 use tom_core::error::Refusal;
 use tom_core::identity::Keys;
-use tom_core::report::UnsettledMessage;
+use tom_core::report::{MessagePath, UnsettledMessage};
 use tom_core::time::Instant;
 use tom_core::wire::MessageId;
 
@@ -36,6 +36,9 @@ pub struct Manner {
 
 impl<K: Keys> Engine<K> {
     /// Queues a message. On a durable node, it is neither safe nor sent until its record is stored.
+    ///
+    /// Like every `MessageId` that the engine gives out, the result converts to the [`Id`](crate::api::Id) that the
+    /// recipient sees.
     ///
     /// # Errors
     /// After [`Refusal::Backpressure`], poll and call again. After [`Refusal::Full`], wait until a message settles.
@@ -146,9 +149,17 @@ impl<K: Keys> Engine<K> {
     /// The messages under way, oldest first, and then those that wait in the store. Their ages include earlier runs.
     pub fn outbox(&mut self) -> Vec<UnsettledMessage> {
         let messenger = &mut self.messenger;
-        messenger
-            .outbox
-            .unsettled(&mut messenger.base, &messenger.spool)
+        let base = &mut messenger.base;
+        let mut messages = messenger.outbox.unsettled(base, &messenger.spool);
+        for message in &mut messages {
+            message.id = base.outputs.public_id(message.id.reference());
+        }
+        messages
+    }
+
+    /// The attempts made for one of this node's messages, or `None` if the core does not have it.
+    pub fn message_path(&mut self, id: MessageId) -> Option<MessagePath> {
+        self.messenger.base.message_path(id.reference())
     }
 
     /// The messages that wait in the store because the core has no room for them. `None` without

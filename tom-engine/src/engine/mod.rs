@@ -212,7 +212,7 @@ impl<K: Keys> Engine<K> {
         self.messenger.base.address()
     }
 
-    /// The core, for its reports. Inputs go through the engine.
+    /// The core, for its reports. Inputs go through the engine. Compare the ids of messages in them by their references.
     pub const fn core(&mut self) -> &mut Node<Heap, K> {
         &mut self.messenger.base.node
     }

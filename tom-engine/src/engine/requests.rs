@@ -5,7 +5,7 @@
 
 use alloc::boxed::Box;
 
-use tom_core::api::{Command, DeliveryId};
+use tom_core::api::Command;
 use tom_core::error::Refusal;
 use tom_core::identity::Keys;
 use tom_core::time::Instant;
@@ -129,8 +129,7 @@ impl<K: Keys> Engine<K> {
             }
             Request::Read(request) => {
                 let from = request.from.0;
-                let (sender, reference) = (from.handle(), request.id.0);
-                let id = DeliveryId { sender, reference };
+                let id = request.id.received_from(from)?;
                 messenger.command(Command::Read { from, id })?;
                 Handled::OK
             }
@@ -141,10 +140,10 @@ impl<K: Keys> Engine<K> {
                 &messenger.rendezvous,
             ))),
             Request::Recall(request) => {
-                messenger.recall(request.id)?;
+                messenger.recall(request.id.reference())?;
                 Handled::OK
             }
-            Request::Path(request) => Now(Reply::Path(messenger.base.path(request.id))),
+            Request::Path(request) => Now(Reply::Path(messenger.base.path(request.id.reference()))),
             Request::Encryption(request) => Now(Reply::Encryption(
                 messenger.base.encryption(&request.address.0),
             )),

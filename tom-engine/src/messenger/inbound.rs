@@ -153,7 +153,7 @@ impl<K: Keys> Inbound<'_, K> {
 
     fn hand_over(&mut self, message: Message) {
         let outputs = &mut self.base.outputs;
-        let id = Id(message.id.reference);
+        let id = Id(message.id);
         let from = message.from.into();
         if !message.relays.is_empty() {
             let relays = message.relays.iter().copied().map(Into::into).collect();

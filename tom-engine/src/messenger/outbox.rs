@@ -184,7 +184,7 @@ impl Outbox {
             let pair = base.encryption(&message.to);
             let (code, reason) = waits::explain(&message, &pair, way, search);
             listed.push(reply::Unsettled {
-                id: message.id.into(),
+                id: base.outputs.public_id(message.id.reference()).into(),
                 to: message.to.into(),
                 state: message.state.into(),
                 age_s: message.age.as_secs(),

@@ -3,20 +3,21 @@
 use tom_core::api::Command;
 use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::{Keys, PublicKey};
+use tom_core::wire::Reference;
 
 use super::Messenger;
 use super::anchors::{Reader, parse_state};
 use super::deposit::youngest_unkept;
-use crate::api::{Id, Reply, RequestError, RequestId, request};
+use crate::api::{Reply, RequestError, RequestId, request};
 
 impl<K: Keys> Messenger<K> {
-    pub(crate) fn recall(&mut self, id: Id) -> Result<(), Refusal> {
+    pub(crate) fn recall(&mut self, reference: Reference) -> Result<(), Refusal> {
         let spool = self.spool.get_mut();
-        if spool.is_some_and(|spool| spool.recall(id.0, &mut self.base.outputs)) {
-            self.outbox.on_ended_unproven(id.0);
+        if spool.is_some_and(|spool| spool.recall(reference, &mut self.base.outputs)) {
+            self.outbox.on_ended_unproven(reference);
             return Ok(());
         }
-        let id = self.base.node.whole_id(id.0);
+        let id = self.base.node.whole_id(reference);
         let id = id.ok_or(Refusal::Misuse(Misuse::UnknownId))?;
         self.command(Command::Recall(id))?;
         Ok(())

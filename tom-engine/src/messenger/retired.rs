@@ -6,7 +6,6 @@ use tom_core::identity::{Keys, PublicKey};
 
 use super::Messenger;
 use crate::HAS_STREAMS;
-use crate::api::Id;
 use crate::sorted::SortedSet;
 use crate::store_key::BadRecord;
 use crate::wire::Reader;
@@ -63,7 +62,7 @@ impl<K: Keys> Messenger<K> {
         let mut recipients = SortedSet::new();
         for message in self.outbox.unsettled(&mut self.base, &self.spool) {
             if self.contacts.is_retired(&message.to) {
-                let _may_just_have_ended = self.recall(Id(message.id.reference()));
+                let _may_just_have_ended = self.recall(message.id.reference());
                 recipients.insert(message.to);
             }
         }

@@ -81,7 +81,7 @@ impl<K: Keys> Messenger<K> {
         Ok(id)
     }
 
-    /// Takes a message of the application. With `quiet`, neither end tells the other its addresses.
+    /// Takes a message of the application, and returns its public id. With `quiet`, neither end tells the other its addresses.
     pub(crate) fn send(
         &mut self,
         port: Port,
@@ -90,7 +90,8 @@ impl<K: Keys> Messenger<K> {
     ) -> Result<MessageId, Refusal> {
         self.base.outputs.check_room()?;
         let flags = if quiet { PortHeader::QUIET } else { 0 };
-        self.accept_message(PortHeader::new(port.0, flags), message)
+        let id = self.accept_message(PortHeader::new(port.0, flags), message)?;
+        Ok(self.base.outputs.public_id(id.reference()))
     }
 
     pub(super) fn accept_message(

@@ -214,7 +214,7 @@ pub struct Transmit {
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct Message {
-    /// The message's stable id.
+    /// The message's id. It displays as the [`Id`](crate::api::Id) that its sender sees.
     pub id: DeliveryId,
     /// The authenticated sender.
     pub from: PublicKey,

@@ -3,9 +3,10 @@
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
+use tom_core::api::DeliveryId;
 use tom_core::error::Refusal;
 use tom_core::time::Instant;
-use tom_core::wire::MessageId;
+use tom_core::wire::{Handle, MessageId, Reference};
 
 use super::Output;
 use super::own_messages::OwnMessages;
@@ -25,6 +26,8 @@ pub(crate) struct Outputs {
     pub(crate) writes: Writes,
     pub(crate) resumed: Resumed,
     own_messages: OwnMessages,
+    /// This node's.
+    handle: Handle,
     /// The driver stores every record.
     pub(super) is_durable: bool,
     /// It stores at least the user's decisions.
@@ -32,13 +35,14 @@ pub(crate) struct Outputs {
 }
 
 impl Outputs {
-    pub(crate) fn new(is_durable: bool, stores_decisions: bool) -> Self {
+    pub(crate) fn new(handle: Handle, is_durable: bool, stores_decisions: bool) -> Self {
         Self {
             queue: VecDeque::new(),
             replies: Waiting::default(),
             writes: Writes::default(),
             resumed: Resumed::default(),
             own_messages: OwnMessages::default(),
+            handle,
             is_durable,
             stores_decisions: is_durable || stores_decisions,
         }
@@ -68,11 +72,24 @@ impl Outputs {
         !self.queue.is_empty() || self.writes.has_event()
     }
 
-    pub(crate) fn emit(&mut self, event: Event) {
-        if !self.own_messages.absorb(&event) {
-            self.resumed.note(&event);
-            self.push(Output::Event(event));
+    pub(crate) fn emit(&mut self, mut event: Event) {
+        if self.own_messages.absorb(&event) {
+            return;
         }
+        self.resumed.note(&event);
+        if let Event::Message { id, .. } | Event::Kept { id, .. } | Event::NotKept { id } =
+            &mut event
+        {
+            *id = self.public_id(id.reference());
+        }
+        self.push(Output::Event(event));
+    }
+
+    /// The id that the application gets for a message of this node. It is the one that the recipient sees, whereas
+    /// the second half of the core's never leaves the node. Spec DRV-49.
+    pub(crate) const fn public_id(&self, reference: Reference) -> MessageId {
+        let sender = self.handle;
+        MessageId(DeliveryId { sender, reference }.id_bytes())
     }
 
     /// Call it for each message that is accepted or restored.

@@ -227,7 +227,7 @@ mod tests {
 
     #[test]
     fn a_port_comes_back_from_its_record_with_its_list() {
-        let mut outputs = Outputs::new(true, true);
+        let mut outputs = Outputs::new(crate::testing::key(1).handle(), true, true);
         let request = request::OpenPort::new("chat".into()).allow(vec![key(2).into()]);
         let opened = Ports::default().open(&mut outputs, &request).unwrap();
         let Some(Output::Store { bytes, .. }) = outputs.pop(tom_core::time::Instant::ZERO) else {

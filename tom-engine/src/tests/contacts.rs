@@ -50,7 +50,7 @@ fn only_a_message_of_the_user_makes_a_contact_across_restarts() {
     type Act = fn(&Message) -> Request;
     let acts: [(Act, bool); 3] = [
         (
-            |it| request::Read::new(it.from.into(), it.id.reference.into()).into(),
+            |it| request::Read::new(it.from.into(), it.id.into()).into(),
             false,
         ),
         (|_| message_for_eve().automatic(true).into(), false),

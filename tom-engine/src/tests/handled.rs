@@ -91,7 +91,7 @@ impl Net {
     }
 
     fn unsettled(&mut self) -> Vec<MessageId> {
-        let outbox = self.host(SENDER).engine.core().unsettled();
+        let outbox = self.host(SENDER).engine.outbox();
         outbox.iter().map(|message| message.id).collect()
     }
 

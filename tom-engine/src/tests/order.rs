@@ -266,13 +266,15 @@ fn a_skip_does_not_hide_a_missing_message() {
     start(&mut net, 1, true);
     net.offer((1, 3), 2..3, 8);
     net.drain();
-    let record = net.host(1).disk.remove(&outbox_key(second)).unwrap();
+    let core = net.host(1).engine.core();
+    let stored = outbox_key(core.whole_id(second.reference()).unwrap());
+    let record = net.host(1).disk.remove(&stored).unwrap();
     start(&mut net, 1, true);
     start(&mut net, 2, true);
     net.run_until(60, |net| net.is_proven(1, first));
     net.run(1);
     assert_in_order(net.host(3), 1);
-    net.host(1).disk.insert(outbox_key(second), record);
+    net.host(1).disk.insert(stored, record);
     start(&mut net, 1, true);
     net.run(2);
     assert_in_order(net.host(3), 3);

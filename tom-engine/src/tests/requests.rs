@@ -56,21 +56,36 @@ fn a_message_is_submitted_traced_and_read_under_one_id() {
     );
 }
 
+// Covers: DRV-49
 #[test]
-fn a_receipt_takes_the_id_that_the_sender_displays() {
+fn a_receipt_takes_the_first_half_of_an_id_and_refuses_the_second() {
     let net = &mut network();
-    let id = net.send(2, 3, b"hi");
+    let sent = [b"1", b"2", b"3"].map(|text| net.send(2, 3, text));
     net.run(2);
-    let received = id.to_string();
+    let ids = sent.map(|id| api::Id::from(id).to_string());
+    assert_eq!(ids[0][16..], key(2).handle().to_string());
+
     let from = key(2).to_string();
-    ask(
-        net,
-        3,
-        &json!({ "do": "read", "from": from, "id": received }),
-    );
+    let mut read = |id: &str| ask(net, 3, &json!({ "do": "read", "from": from, "id": id }));
+    let refusal = read(&ids[0][16..]);
+    assert_eq!(refusal["input"], true);
+    assert!(refusal["error"].as_str().unwrap().contains("the first 16"));
+    read(&ids[1][..16]);
+    read(&ids[2][..16].repeat(2));
     net.run(2);
-    let mut events = net.host(2).events.iter();
-    assert!(events.any(|event| event.to_json().contains(r#""state":"read""#)));
+    let state = tom_core::api::MessageState::Read.into();
+    let is_read = |id| {
+        net.hosts[&2]
+            .events
+            .contains(&api::Event::Message { id, state })
+    };
+    assert_eq!(sent.map(is_read), [false, true, true]);
+}
+
+#[test]
+fn a_whole_id_is_taken_even_if_the_sender_has_chosen_its_handle_as_the_reference() {
+    let id: api::Id = key(2).handle().to_string().repeat(2).parse().unwrap();
+    assert_eq!(id.received_from(key(2)).unwrap(), id.0);
 }
 
 #[test]

@@ -74,7 +74,7 @@ fn the_end_of_each_message_from_before_a_restart_can_be_asked_for() {
     start(&mut net, 2);
     net.run(60);
     let mut state_of = |id: tom_core::wire::MessageId| {
-        let path = net.host(1).engine.messenger.base.path(id.into());
+        let path = net.host(1).engine.messenger.base.path(id.reference());
         path.map(|it| it.state.0)
     };
     assert_eq!(state_of(recalled.id), Some(MessageState::Expired));

@@ -46,9 +46,7 @@ export type NetworkOutput =
 
 /** All of a message but its payload. */
 export interface Heading {
-  /**
-   * The message's id, which is the same at both ends. A message that is handed out again has the same `from` and `id`.
-   */
+  /** The message's id, which is the same at both ends and in each repeat. No other sender can use it. */
   id: string;
   /** The authenticated sender. */
   from: string;

@@ -68,7 +68,9 @@ export interface Backend {
 
 const MAX_INVITES = 8;
 
-export const keyOf = ({ from, id }: Name) => `${from}/${id}`;
+/** The half of an id that tells one sender's messages apart. The other changes if the node is upgraded from 0.7. */
+export const referenceOf = (id: string) => id.slice(0, 16);
+export const keyOf = ({ from, id }: Name) => `${from}/${referenceOf(id)}`;
 const record = (key: string, bytes: Uint8Array) => ({ key, version: 1, expires: null, bytes });
 
 export function expectIdentity(given: Uint8Array | undefined, secret: Uint8Array): void {

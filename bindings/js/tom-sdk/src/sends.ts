@@ -1,7 +1,7 @@
 /** Follows each message of `send` to its end. */
 
 import { type api, CodedError } from "tom-protocol";
-import type { Accepted, Notice } from "./backend.js";
+import { type Accepted, type Notice, referenceOf } from "./backend.js";
 import { type Link, pauseUntil } from "./link.js";
 
 /**
@@ -73,7 +73,7 @@ export class Sends {
       this.#catchUp();
     } else if ("event" in notice) {
       if (notice.event.event === "missed") this.#catchUp();
-      else if (notice.event.event === "message") this.#note(notice.event.id, notice.event.state);
+      else if (notice.event.event === "message") this.#note(referenceOf(notice.event.id), notice.event.state);
     }
   }
 
@@ -87,8 +87,9 @@ export class Sends {
   async follow(submit: () => Promise<Accepted>, until: number, signal: AbortSignal | undefined): Promise<string> {
     const gaps = this.#gaps;
     const { id, answer } = await submit();
-    const send: Send = { id, state: this.#early.get(id) ?? "pending", awaitsAnswer: !!answer, wake() {} };
-    this.#followed.set(id, send);
+    const reference = referenceOf(id);
+    const send: Send = { id, state: this.#early.get(reference) ?? "pending", awaitsAnswer: !!answer, wake() {} };
+    this.#followed.set(reference, send);
     if (!answer && gaps !== this.#gaps) void this.#lookUp(send);
     void answer?.then((state) => {
       send.awaitsAnswer = false;
@@ -98,7 +99,7 @@ export class Sends {
     await this.#wait(send, until, signal);
     if (send.awaitsAnswer) await this.#wait(send, performance.now() + ANSWER_MS, signal);
     if (this.#isOpen(send, signal) && !this.#isNodeAway) await this.#askOnceMore(send);
-    this.#followed.delete(id);
+    this.#followed.delete(reference);
 
     if (isProven(send.state)) return id;
     signal?.throwIfAborted();
@@ -119,11 +120,11 @@ export class Sends {
     await woken;
   }
 
-  #note(id: string, state: api.State): void {
-    const send = this.#followed.get(id);
+  #note(reference: string, state: api.State): void {
+    const send = this.#followed.get(reference);
     if (send) advance(send, state);
-    else this.#early.set(id, state);
-    if (this.#early.size > MAX_EARLY) this.#early.delete(this.#early.keys().next().value ?? id);
+    else this.#early.set(reference, state);
+    if (this.#early.size > MAX_EARLY) this.#early.delete(this.#early.keys().next().value ?? reference);
   }
 
   #catchUp(): void {
@@ -156,9 +157,9 @@ export class Sends {
     const sends = [...this.#doubtful];
     this.#doubtful.clear();
     if (this.#isNodeAway) return;
-    const outbox = new Map((await this.link.request({ do: "outbox" })).map((it) => [it.id, it]));
+    const outbox = new Map((await this.link.request({ do: "outbox" })).map((it) => [referenceOf(it.id), it]));
     const update = async (send: Send) => {
-      const listed = outbox.get(send.id);
+      const listed = outbox.get(referenceOf(send.id));
       if (listed) {
         send.reason = listed.reason;
         advance(send, listed.state);

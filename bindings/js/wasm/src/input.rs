@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use serde::Deserialize;
-use tom_core::api::{DeliveryId, LinkId, SocketId};
+use tom_core::api::{LinkId, SocketId};
 use tom_core::time::{Instant, Span};
 use tom_engine::api::{Address, Hex, Id, RequestId};
 use tom_engine::web::{PageEvent, Report};
@@ -150,14 +150,9 @@ fn feed(node: &mut Node, now: Instant, input: Input, body: &mut [u8]) -> Result<
                 node.engine().cancel(RequestId(id));
             }
         }
-        Input::Confirm(Address(from), Id(reference)) => {
-            let _confirmed_already = engine.confirm(
-                now,
-                DeliveryId {
-                    sender: from.handle(),
-                    reference,
-                },
-            );
+        Input::Confirm(Address(from), id) => {
+            let id = id.received_from(from).map_err(text)?;
+            let _confirmed_already = engine.confirm(now, id);
         }
         Input::Carrier(id, happened) => {
             if let Kind::Tab(tab) = &mut node.kind {

@@ -244,7 +244,7 @@ fn message(node: &mut Node, message: Message) -> (Head, Vec<u8>) {
     // A port may have been closed meanwhile.
     let port = node.engine().port_name(message.port).unwrap_or_default();
     let head = Head::Message {
-        id: Id(message.id.reference),
+        id: Id(message.id),
         from: message.from.into(),
         port: (message.port.number() != 0).then(|| port.into()),
         late: message.late,

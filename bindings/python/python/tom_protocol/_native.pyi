@@ -78,14 +78,9 @@ class Engine:
         self, now: float, to: str, data: bytes | bytearray, *, lifetime: float | None = None, priority: Priority = "normal"
     ) -> bytes:
         """Accepts a message and returns its id. `StateChanged` reports its progress."""
-    def message_id(self, id: bytes) -> bytes:
-        """The `Message.id` that the recipient sees, for an id from `send`. The two are the same."""
     def _call(self, now: float, json: str) -> int: ...
     def done(self, now: float, id: bytes) -> None:
-        """Confirms a `Message`. Unless this node is durable, the sender gets its proof only then.
-
-        If messages of several senders have this id, none counts as confirmed until you have called this for each.
-        """
+        """Confirms a `Message`. Unless this node is durable, the sender gets its proof only then."""
     def stored(self, now: float, key: bytes, version: int, *, ok: bool = True) -> None:
         """Answers a `Store`."""
     def poll(self) -> Output | None:

@@ -40,7 +40,7 @@ class Message:
     """A decrypted message from an authenticated sender."""
 
     id: bytes
-    """The same as at the sender. Senders choose their ids, so recognise a repeated message by `sender` and `id`."""
+    """The same as at the sender, and in each repeat. No other sender can use it."""
     sender: str
     data: bytes = field(repr=False)
     in_session: bool

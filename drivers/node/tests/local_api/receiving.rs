@@ -89,8 +89,10 @@ fn a_single_message_is_confirmed_ahead_of_older_ones() {
         let ids: Vec<_> = (0..count).map(next_id).collect();
         (client, ids)
     };
+    let second_half = &ids[1].as_str().unwrap()[16..];
     for wrong in [
         json!({ "do": "taken", "id": ids[1] }),
+        json!({ "do": "taken", "from": sender.address(), "id": second_half }),
         json!({ "do": "taken", "from": node.address(), "id": ids[1] }),
         json!({ "do": "taken", "from": sender.address(), "id": ids[1], "count": 1 }),
     ] {

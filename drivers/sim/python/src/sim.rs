@@ -34,7 +34,7 @@ fn to_json(sim: &sim::Sim, event: Event) -> Value {
     match event {
         Event::Message(message) => json!({
             "event": "received",
-            "id": Id(message.id.reference),
+            "id": Id(message.id),
             "from": sim.node_at(message.from),
             "port": message.port.number(),
             "hex": Hex(message.payload),

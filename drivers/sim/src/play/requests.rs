@@ -71,7 +71,7 @@ impl Notes {
     #[expect(clippy::wildcard_enum_match_arm, reason = "the others name nothing")]
     fn read(&mut self, reply: Reply) {
         match reply {
-            Reply::Submitted(submitted) => self.sent = submitted.id.0.0,
+            Reply::Submitted(submitted) => self.sent = submitted.id.reference().0,
             Reply::Accepted(accepted) => self.stream = accepted.stream,
             Reply::Connected(connected) => self.stream = connected.stream,
             Reply::Granted(granted) => self.grant = granted.grant.0,
@@ -210,7 +210,7 @@ impl Player {
             }
             ("recall", _) => {
                 let sent = self.notes.entry(node).or_default().sent;
-                return self.recall(node, Id(Reference(sent)));
+                return self.recall(node, Reference(sent).into());
             }
             ("set_name" | "remove_name" | "set_verified", Some(peer)) => {
                 return self.change_book(node, name.as_str(), peer);
@@ -295,7 +295,7 @@ impl Player {
             statement: Statement::sign(&SoftKeys::from_seed(bytes)).to_text(),
             life_s: peer.is_none().then_some(SHORT_LIFE_S),
             coin: number.is_multiple_of(2),
-            sent: Id(Reference(notes.sent)),
+            sent: Reference(notes.sent).into(),
             received: Reference(notes.received),
             stream: notes.stream,
             grant: Hex(notes.grant),

@@ -46,7 +46,7 @@ impl Sim {
                 let _may_have_expired = self.feed(node, |engine, now| engine.confirm(now, id));
             }
             Job::MarkRead(from, id) => {
-                let read = request::Read::new(from.into(), id.reference.into());
+                let read = request::Read::new(from.into(), id.into());
                 let _may_be_busy = self.feed(node, |engine, now| engine.request(now, read.into()));
             }
             Job::SendTampered(link, bytes) => {

@@ -6,7 +6,7 @@ use tom_core::wire::MessageId;
 use tom_engine::Port;
 use tom_engine::api::{Reply, Request, RequestError, RequestId, TypedRequest, request};
 
-use super::ledger::{Draft, stand_in_for};
+use super::ledger::Draft;
 use super::{Error, Event, Sim};
 use crate::check::Told;
 use crate::scenario::model::Nat;
@@ -79,7 +79,7 @@ impl Sim {
         if let Some(draft) = self.ledger.drafts.remove(&id)
             && let Ok(Reply::Submitted(submitted)) = &result
         {
-            self.enter_message(draft, stand_in_for(submitted.id.0));
+            self.enter_message(draft, submitted.id.into());
             self.drive(node, |driver| driver.watch_key_waits());
         }
         if let Ok(Reply::Joining(joining)) = &result

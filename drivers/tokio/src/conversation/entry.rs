@@ -12,7 +12,7 @@ use super::DeliveryState;
 use crate::api::from_json::FromJson;
 use crate::local_api::WrongInput;
 
-/// The digits of a message's id that every answer and event has.
+/// The digits of a message's reference. The ids of posts and files have no more.
 const SHORT_ID: usize = 16;
 /// A post expires this long after it was written.
 pub const POST_LIFE_SECS: i64 = 86_100;
@@ -143,7 +143,9 @@ impl Entry {
     }
 
     pub fn is(&self, key: &Key) -> bool {
-        self.id == key.id && self.author == key.author && self.chat == key.chat
+        short_id(&self.id) == short_id(&key.id)
+            && self.author == key.author
+            && self.chat == key.chat
     }
 
     pub fn is_own(&self) -> bool {
@@ -200,7 +202,7 @@ pub fn is_person(chat: &str) -> bool {
     chat.starts_with("tom1") && chat.is_ascii() && chat.len() >= SHORTEST
 }
 
-/// The part of a message's id by which answers and events are matched. The rest depends on the node's release.
+/// The part of an id that tells one author's entries apart. The rest depends on the release of the node that gave it.
 pub fn short_id(id: &str) -> &str {
     id.get(..SHORT_ID).unwrap_or(id)
 }

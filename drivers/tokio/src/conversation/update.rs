@@ -1,13 +1,13 @@
 //! What an event of the node means for conversations.
 
-use crate::api::{Event, GroupState, Id};
+use crate::api::{Event, GroupState};
 
-use super::{Key, Progress, short_id};
+use super::{Key, Progress};
 
 /// A change that a view has to take in.
 #[derive(Debug)]
 pub enum Update {
-    /// An own message has come further. `id` is [short](short_id).
+    /// An own message has come further. `id` is [short](super::short_id).
     Message { id: String, progress: Progress },
     /// Further members have proven an own post. The request `proofs` gives all.
     Proven(Key),
@@ -25,7 +25,7 @@ impl Update {
     )]
     pub fn of(event: Event) -> Option<Self> {
         let message = |id: crate::MessageId, progress| Self::Message {
-            id: short_id(&Id::from(id).to_string()).into(),
+            id: id.reference().to_string(),
             progress,
         };
         Some(match event {

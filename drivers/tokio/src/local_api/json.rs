@@ -102,7 +102,7 @@ impl MessageAnswers {
             direct: message.neighbour == message.from,
             from: text(from, message.from),
             hex: Hex(message.bytes.clone()),
-            id: Hex(message.id.reference.0.repeat(2)).to_string(),
+            id: Id::from(message.id).to_string(),
             in_session: message.in_session,
             late: message.late,
             neighbour: text(neighbour, message.neighbour),

@@ -18,7 +18,7 @@ export interface PostDetails {
 
 /** A message, an offer of a file, or a post. */
 export interface Entry {
-  /** That of the message, the transfer or the post. */
+  /** That of the transfer or the post, or the {@link nameOf} a message. */
   id: string;
   /** The conversation: an address, or a group's id. */
   peer: string;
@@ -71,7 +71,13 @@ const BYTES_OF_CONVERSATION = 64_000;
 /** In milliseconds. */
 const LEAST_STEP = 1 / 64;
 
-/** A sender chooses its ids, so they must not meet those of this tab's messages. */
+/**
+ * What the history, and the pages among each other, call a message: the first half of its id, twice. Requests take it
+ * for the id. The second half is not needed, since an entry says who has written it.
+ */
+export const nameOf = (id: string) => id.slice(0, 16).repeat(2);
+
+/** A sender chooses these names, so they must not meet those of this tab's messages. */
 export const keyOf = ({ id, peer, mine, post }: Pick<Entry, "id" | "peer" | "mine" | "post">) =>
   mine && !post ? id : `${peer}/${id}`;
 

@@ -4,7 +4,7 @@ import type { api, Message, Post, Tom } from "tom-sdk";
 import { coalesced } from "../coalesced.js";
 import { patiently } from "../patiently.js";
 import { takeOldSeenCount } from "../upgrade.js";
-import { type Entry, isProven, keyOf, LIFE_MS, type State } from "./entry.js";
+import { type Entry, isProven, keyOf, LIFE_MS, nameOf, type State } from "./entry.js";
 import type { History, NewEntry } from "./history.js";
 
 /** Only a message's recipient sees its relays, so this page tells them to the sender's page here. */
@@ -53,7 +53,7 @@ export class Recorder {
 
   /** Throws only if the message is not under way. */
   async send(peer: string, text: string): Promise<void> {
-    const id = await this.tom.submit(peer, text, { trace: true });
+    const id = nameOf(await this.tom.submit(peer, text, { trace: true }));
     await this.#addOwn({ id, peer, mine: true, text, state: "pending" });
   }
 
@@ -108,7 +108,9 @@ export class Recorder {
     void this.catchUp();
   }
 
-  async #receive({ id, from, text, written, neighbour, relays, protection }: Message): Promise<void> {
+  async #receive(message: Message): Promise<void> {
+    const { from, text, written, neighbour, relays, protection } = message;
+    const id = nameOf(message.id);
     // `tom trace` sends empty ones.
     if (!text) return;
     try {
@@ -135,10 +137,11 @@ export class Recorder {
 
   async #hear(event: api.Event): Promise<void> {
     if (event.event === "proven" || event.event === "missed") await this.catchUp();
-    if (event.event === "kept") await this.history.change(event.id, () => ({ holders: event.holders }));
+    if (event.event === "kept") await this.history.change(nameOf(event.id), () => ({ holders: event.holders }));
     if (event.event !== "message") return;
-    await this.history.change(event.id, advance(event.state));
-    if (event.state !== "read") await this.#readPath(event.id);
+    const id = nameOf(event.id);
+    await this.history.change(id, advance(event.state));
+    if (event.state !== "read") await this.#readPath(id);
   }
 
   /** Returns whether the node still knows the message. */
@@ -154,10 +157,11 @@ export class Recorder {
     if (entries.length === 0) return;
     const [outbox, transfers] = await Promise.all([this.tom.request({ do: "outbox" }), this.tom.files.list()]);
     for (const entry of entries) {
-      const isSame = ({ id }: { id: string }) => id === entry.id;
+      const isFile = ({ id }: api.Transfer) => id === entry.id;
+      const isMessage = ({ id }: api.Unsettled) => nameOf(id) === entry.id;
       if (entry.post) await this.#catchUpOnPost(entry, entry.post.expires);
-      else if (entry.file) await this.#catchUpOnFile(entry, transfers.find(isSame));
-      else await this.#catchUpOnMessage(entry, outbox.find(isSame));
+      else if (entry.file) await this.#catchUpOnFile(entry, transfers.find(isFile));
+      else await this.#catchUpOnMessage(entry, outbox.find(isMessage));
     }
   }
 

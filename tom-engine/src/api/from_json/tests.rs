@@ -4,7 +4,7 @@ use super::*;
 use crate::api::reply::{Path, Unsettled};
 
 const ADDRESS: &str = "tom1qr7ck3lvyccfrec28fumavlw02jty0aljvntvel9vczfdt35xd2ev03dcgr";
-const ID: &str = "f6b74ecf9681b73df6b74ecf9681b73d";
+const ID: &str = "f6b74ecf9681b73d5f0c9a41d27be386";
 
 pub(super) trait Listed: Sized + 'static {
     const ALL: &[Self];

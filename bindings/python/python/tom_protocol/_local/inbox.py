@@ -25,13 +25,14 @@ _REMEMBERED = 4_096
 _GIVE_BACK = 1
 _HANDOVER = 0.05
 _LONGEST_HANDOVER = 1
+_REFERENCE_BYTES = 8
 
 _Key = tuple[str, bytes]
 
 
 def _key(message: Message) -> _Key:
-    """An id alone will not do, since one sender can copy another's."""
-    return message.sender, message.id
+    """Without the id's second half, which changes if the node is upgraded from 0.7."""
+    return message.sender, message.id[:_REFERENCE_BYTES]
 
 
 @dataclass(eq=False)

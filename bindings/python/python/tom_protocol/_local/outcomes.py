@@ -64,12 +64,17 @@ class Sent:
         resolve(self._ended)
 
 
+def _reference(id: str) -> str:
+    """An id without its second half, which changes if the node is upgraded from 0.7."""
+    return id[:16]
+
+
 class Outcomes:
     """Follows each message for as long as the program keeps its `Sending`. The node's outbox bounds them."""
 
     def __init__(self, link: Link, requests: Requests) -> None:
         self._link, self._requests = link, requests
-        self._by_id: weakref.WeakValueDictionary[str, Sent] = weakref.WeakValueDictionary()
+        self._by_reference: weakref.WeakValueDictionary[str, Sent] = weakref.WeakValueDictionary()
         self._unanswered: weakref.WeakSet[Sent] = weakref.WeakSet()
         """Those whose last answer will not come."""
         self._due: list[Sent] = []
@@ -78,14 +83,14 @@ class Outcomes:
         link.on_return.append(self._look_again)
 
     def follow(self, id: str) -> Sent:
-        sent = self._by_id[id] = Sent(self._link, id)
+        sent = self._by_reference[_reference(id)] = Sent(self._link, id)
         return sent
 
     def hear(self, event: Any) -> None:
         """Events bring a state up to date. For a message without an answer they say when to ask, as does their loss."""
         if event["event"] == "missed":
             self._look_again()
-        if event["event"] not in ("message", "kept") or not (sent := self._by_id.get(event["id"])):
+        if event["event"] not in ("message", "kept") or not (sent := self._by_reference.get(_reference(event["id"]))):
             return
         if event["event"] == "kept":
             sent.holders = event["holders"]
@@ -131,9 +136,9 @@ class Outcomes:
 
     async def _look_at_outbox(self) -> None:
         unanswered = list(self._unanswered)
-        under_way = {it["id"]: it for it in await self._requests.call({"do": "outbox"})}
+        under_way = {_reference(it["id"]): it for it in await self._requests.call({"do": "outbox"})}
         for sent in unanswered:
-            if entry := under_way.get(sent.id):
+            if entry := under_way.get(_reference(sent.id)):
                 sent.update(entry)
             if not entry or sent.has_ended():
                 self._due.append(sent)

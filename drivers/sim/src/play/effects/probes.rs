@@ -373,8 +373,7 @@ fn read_message<'a>(scene: &'a Scene<'_>, request: &Request) -> Option<&'a Told>
     let Request::Read(read) = request else {
         return None;
     };
-    let id = read.id.to_string().parse().ok()?;
-    let number = scene.number_of_sent(scene.sim.node_at(read.from)?, id)?;
+    let number = scene.number_of_sent(scene.sim.node_at(read.from)?, read.id)?;
     scene.sim.ledger.truth.get(number)
 }
 

@@ -83,7 +83,8 @@ impl Scene<'_> {
         Ok(())
     }
 
-    pub(super) fn number_of_sent(&self, sender: u32, Id(reference): Id) -> Option<u32> {
+    pub(super) fn number_of_sent(&self, sender: u32, id: Id) -> Option<u32> {
+        let reference = id.reference();
         let sender = self.address(sender).0.handle();
         let (told, _) = self.sim.ledger.find(DeliveryId { sender, reference })?;
         Some(told.number)

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tom_core::api::{DeliveryId, MessageState, Protection};
 use tom_core::error::Refusal;
 use tom_core::identity::Handle;
-use tom_core::wire::{MessageId, Reference};
+use tom_core::wire::MessageId;
 use tom_engine::api::RequestId;
 use tom_engine::{Message, Port, StoreKey};
 
@@ -145,7 +145,7 @@ impl Ledger {
             key_wait_ended: None,
             is_out_of_order: false,
         };
-        let id = delivery_id(draft.sender, id);
+        let id = id.sent_by(draft.sender);
         self.entries.insert(id.to_bytes(), entry);
         self.ids.insert(number, id);
         self.truth.get(number)
@@ -242,7 +242,7 @@ impl Ledger {
             && let Some((&request, &draft)) = self.drafts.iter().find(|(_, draft)| is_it(draft))
         {
             self.drafts.remove(&request);
-            self.accept(now, draft, stand_in_for(id.reference));
+            self.accept(now, draft, MessageId(id.id_bytes()));
         }
         let entry = self.find_for(node, id.to_bytes());
         let Some((&Told { number, .. }, _)) = entry.filter(|(_, entry)| is_it(&entry.draft)) else {
@@ -292,20 +292,8 @@ impl Ledger {
     }
 }
 
-/// An id for a message of which only the name is known. The ledger and the core's reports use no more of it.
-pub(super) fn stand_in_for(name: Reference) -> MessageId {
-    let mut bytes = [0; 16];
-    bytes[..8].copy_from_slice(&name.0);
-    MessageId(bytes)
-}
-
 fn pair(one: u32, other: u32) -> (u32, u32) {
     (one.min(other), one.max(other))
-}
-
-fn delivery_id(sender: Handle, id: MessageId) -> DeliveryId {
-    let reference = id.reference();
-    DeliveryId { sender, reference }
 }
 
 impl Sim {
@@ -349,7 +337,7 @@ impl Sim {
 
     fn enter_attempts(&mut self, sender: u32, id: MessageId) {
         let host = self.host_mut(sender);
-        let name = delivery_id(host.address().handle(), id);
+        let name = id.sent_by(host.address().handle());
         let path = host
             .engine
             .as_mut()
@@ -364,7 +352,7 @@ impl Sim {
             self.enter_attempts(node, id);
         }
         let host = self.host(node);
-        let id = delivery_id(host.address().handle(), id);
+        let id = id.sent_by(host.address().handle());
         let sender = (node, host.disk.lost_at);
         let result = self.ledger.note_reported(self.now, sender, id, state);
         self.check(node, result);

@@ -195,8 +195,10 @@ impl Model<'_> {
             .map(Entry::key)
             .collect();
         for key in under_way {
-            let id: Option<Id> = key.id.parse().ok();
-            let waiting = outbox.iter().find(|message| Some(message.id) == id);
+            let reference = key.id.parse().ok().map(Id::reference);
+            let waiting = outbox
+                .iter()
+                .find(|it| Some(it.id.reference()) == reference);
             let state = self.read_path(&key).await?;
             // A message that waits in the store has no path yet.
             let state = state.or(waiting.map(|message| message.state.0));

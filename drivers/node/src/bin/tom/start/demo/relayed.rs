@@ -9,7 +9,6 @@ use super::child::Child;
 use super::ears::Ears;
 use super::report::{Shown, ms_text};
 use super::{PATIENCE, Stage, Step, memory, must, random, shown, shuffle};
-use crate::conversations::conversation::short_id;
 use crate::shared::output::say;
 
 /// A's neighbours, of which C is one.
@@ -196,7 +195,7 @@ impl World {
         let states = self.a.states().await?;
         let begin = Instant::now();
         if !stage.breaks(Step::Read) {
-            let id = short_id(&self.second);
+            let id = &self.second;
             self.b
                 .call(request::Read::new(self.a.address.into(), say::parse(id)?))
                 .await?;

@@ -172,3 +172,19 @@ fn in_a_locked_folder_it_is_rewritten_and_appended_to_without_showing_a_word() {
     }
     fs::remove_dir_all(dir).unwrap();
 }
+
+#[test]
+fn a_message_that_comes_again_is_recognised_by_its_author_and_its_reference() {
+    let dir = folder("again");
+    tom_host::private_dir(&dir).unwrap();
+    // A node of 0.7 writes the reference twice.
+    let stored =
+        r#"{"chat":"ann","author":"ann","id":"5f0c9a41d27be3865f0c9a41d27be386","text":"hi"}"#;
+    fs::write(dir.join("history"), format!("{stored}\n")).unwrap();
+    let mut history = History::open(&dir, true).unwrap();
+    history.add(Entry::new("ann", "ann", "5f0c9a41d27be386aaaaaaaaaaaaaaaa"));
+    history.add(Entry::new("eve", "eve", "5f0c9a41d27be386eeeeeeeeeeeeeeee"));
+    let authors: Vec<_> = history.entries().iter().map(|it| &it.author).collect();
+    assert_eq!(authors, ["ann", "eve"]);
+    fs::remove_dir_all(dir).unwrap();
+}
