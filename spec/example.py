@@ -111,6 +111,11 @@ def header(kind, flags, path, expiry, dst):
     return bytes([0x10 | kind, flags, path]) + le(expiry, 4) + dst
 
 
+def binding_id(ck, direction):
+    """The first binding id, which a node without other sessions chooses."""
+    return MAC(ck, b"tom-sid", bytes([direction]))[:4]
+
+
 def message_1(st, a, b, e_sk, payload):
     e = base(e_sk)
     st.ephemeral("e", e)
@@ -144,11 +149,12 @@ def data(k0, ack_root, direction, recipient, sid, n, flags, path, expiry, conten
     k = k0
     for _ in range(n // 64):
         k = rekey(k)
-    secret = MAC(ack_root, bytes([direction]), le(n, 4))[:16]
+    aad = b"ToM1-data" + bytes([0x13, flags]) + le(expiry, 4) + recipient + sid + le(n, 4)
+    sealed = aead(k, n, aad, content)
+    secret = H(b"tom-ackb", aead(ack_root, direction * 2**32 + n, sealed, b""))[:16]
     commit = committed(expiry, recipient, secret)[:8]
-    aad = b"ToM1-data" + bytes([0x13, flags]) + le(expiry, 4) + recipient + sid + le(n, 4) + commit
     head = header(3, flags, path, expiry, handle(recipient))
-    return k, secret, commit, aad, head + sid + le(n & 0xFFFF, 2) + commit + aead(k, n, aad, content)
+    return k, secret, commit, aad, head + sid + le(n & 0xFFFF, 2) + commit + sealed
 
 
 def varint(n):
@@ -249,9 +255,10 @@ def selfcheck(a, b):
 
 
 NOTES = {
+    "SEAL": "`sid_A` is A's first [binding id](hardening.md#bound-sessions). `e_A secret` is the result of `HRD-5`.",
     "The handshake of the SEAL, step by step": "The result of each step of the [handshake](session.md#handshake), with the new values of `h`, `ck` and `k`.",
     "The handshake of the RESP, step by step": "The handshake continues with the `ck` and `h` above.",
-    "DATA, n = 65": "The second counter of epoch 1, in a session that is not bound.",
+    "DATA, n = 65": "The second counter of epoch 1.",
     "Contents": "The plaintext in a SEAL's payload or a DATA.",
     "The Noise link": "A dials B. These are the packets of the [Noise link](link-noise.md). The stamp is the first valid one, counting up from 0.",
     "Counters rebuilt": "Edge cases of `SES-22`.",
@@ -265,7 +272,10 @@ def main():
     a, b = Identity(b"\x11" * 32), Identity(b"\x22" * 32)
     selfcheck(a, b)
     against_vectors(a, b)
-    sid_a, sid_b, expiry = bytes.fromhex("a1a2a3a4"), bytes.fromhex("b1b2b3b4"), 1800000000
+    expiry = 1800000000
+    # The chaining key does not depend on the payload.
+    ck = seal(a, b, b"\x33" * 32, 0x22, 0x08, expiry, b"")[0].ck
+    sid_a, sid_b = binding_id(ck, 0), binding_id(ck, 1)
     content = b"\x81" + b"hello ToM"
     pa = bytes([a.sign | 0x02 | 0x08 | 0x30])
     pb = bytes([0x08 | 0x30])

@@ -58,7 +58,7 @@ SHOWN = {
         "seal.commit": "commit", "seal.e": (STEPS, "e"), "seal.enc_s": (STEPS, "enc(s)"), "seal.enc_payload": (STEPS, "enc(payload)")})},
     STEPS: {"prologue": ("prologue", {}), "payload": ("seal_payload", {})},
     "The handshake of the RESP, step by step": {"payload": ("resp_payload", {})},
-    "DATA, n = 65": {"AAD": ("aad", {"aad.commit": "commit"}), "content": ("content", {})},
+    "DATA, n = 65": {"AAD": ("aad", {"aad.n": 65}), "content": ("content", {})},
     "The Noise link": {
         "prologue": ("link_prologue", {"link_prologue.sid_i": "sid_i"}), "payload of message 1": ("init_payload", {}),
         "INIT": ("packet", {"init.sid_i": "sid_i"}), "RESP": ("packet", {"link_resp.sid_r": "sid_r", "link_resp.sid_i": "sid_i"}),

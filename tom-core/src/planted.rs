@@ -16,7 +16,7 @@
 //! | `restored_held` | A message that waits for a session comes back from its record as one that is sealed, and its bare content leaves. | `DLV-24`, `ENV-8` |
 //! | `no_shares` | Any sender or recipient may take all the room of the outbox, the inbox and the payload blocks. | `FLW-1`, `FLW-2` |
 //! | `unbound_proof` | The secret of a DATA depends only on its session and counter. | `HRD-3` |
-//! | `nack_downgrades` | After NO_KEY a session's message is sealed again as a 0-RTT message. | `HRD-8`, `HRD-9` |
+//! | `nack_downgrades` | After NO_KEY a session's message is sealed again as a 0-RTT message, and a refused prekey is given up. | `HRD-8`, `HRD-9`, `HRD-12` |
 
 use core::sync::atomic::{AtomicU8, Ordering};
 

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use proptest::prelude::*;
 
 use crate::strategy::{honest, hostile, options};
-use crate::tape::forger::{self, Forger, Shot};
+use crate::tape::forger::{self, Forger, Shot, SidChoice};
 use crate::tape::op::Op;
 use crate::tape::world::{Options, World, public};
 use lab::{Lab, NEAR};
@@ -206,7 +206,7 @@ fn forged_answers_do_nothing() {
     assert_eq!(lab.a.stats().drops(DropReason::BadProof), 1);
     assert_eq!(lab.a.stats().drops(DropReason::BadResp), 1);
     // The true answer and the true proof still do.
-    let session = peer.answer(&responder);
+    let session = peer.answer(&responder, SidChoice::Binding);
     lab.tell(
         NEAR,
         &forger::resp(reference, sid.expect("an offer"), &session, expiry),

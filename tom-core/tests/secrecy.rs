@@ -30,7 +30,6 @@ impl Tapped {
             return false;
         };
         let head = envelope.head;
-        // The session is bound, so the commitment is not in the AAD.
         let aad = data_aad(
             Kind::Data.vt(),
             head.flags.byte(),

@@ -3,13 +3,13 @@
  * over at any time or never, and forges NO_KEY. Spec: session, "Records put back"; delivery, "Receiving".
  *
  * What may happen, besides crashes and copies that know what they are:
- *   OLD_PEER          Bob does not bind proofs, so a DATA's secret depends only on its session and counter
  *   UNKNOWING         Alice's folder is put back, and she takes it for a restart
  *   SNAPSHOT          her running machine is put back, with its memory
  *   RECALLS           she recalls messages, which publishes the secrets of their envelopes in custody (CUS-13)
  *   EARLY_RECALL      such a secret leaves before the removal of its record is durable
  *
  * Faults:
+ *   UNBOUND           a DATA's secret depends only on its session and counter (against HRD-3)
  *   UNRESERVED        she sends a counter before its reservation is durable (against SES-20)
  *   COPY_SENDS        a copy sends in its stored session
  *   COPY_FORGETS      it does so from its second start on
@@ -59,7 +59,7 @@ byte read, got; /* the messages that he has ever decrypted, and handed over */
 
 #define same_counter(a, b) (envelope[a].session != NO_SESSION && \
   envelope[a].session == envelope[b].session && envelope[a].counter == envelope[b].counter)
-#define same_secret(a, b) (a == b || (OLD_PEER && same_counter(a, b)))
+#define same_secret(a, b) (a == b || (UNBOUND && same_counter(a, b)))
 #define is_reserved (disk.session == memory.session && memory.counter < disk.counter)
 #define may_send (memory.session != NO_SESSION && memory.counter < COUNTERS && (is_reserved || UNRESERVED))
 

@@ -59,8 +59,9 @@ pub fn seal_prologue(
 }
 
 /// The associated data of a DATA envelope:
-/// `"ToM1-data" | vt | flags | expiry | recipient's key | sid | n (u32) | commit when present`.
-/// Spec ENV-3.
+/// `"ToM1-data" | vt | flags | expiry | recipient's key | sid | n (u32)`. Spec ENV-3, HRD-3.
+///
+/// `commit` is `None`, except to open a stored envelope of a session that was not bound.
 #[must_use]
 pub fn data_aad(
     vt: u8,

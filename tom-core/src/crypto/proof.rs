@@ -25,7 +25,7 @@ pub fn ack_secret_bound<C: Suite>(ack_root: &[u8; 32], dir: u8, n: u32, sealed: 
     secret
 }
 
-/// The session ids by which an end shows that it binds proofs. `ck` is the chaining key after the handshake's first
+/// The session ids from which an end has to choose. `ck` is the chaining key after the handshake's first
 /// message, and `dir` is 0 for the initiator and 1 for the responder. Spec HRD-1.
 #[must_use]
 pub fn binding_sids<C: Suite>(ck: &[u8; 32], dir: u8) -> [[u8; 4]; 8] {

@@ -317,7 +317,7 @@ fn weak_keys_and_short_buffers_are_refused() {
 #[test]
 fn proof_opens_only_its_own_commitment() {
     let bob = SoftKeys::from_seed([0x22; 32]).public().handle();
-    let secret = ack_secret_data::<Tom1>(&[5; 32], 0, 7);
+    let secret = ack_secret_bound::<Tom1>(&[5; 32], 0, 7, b"sealed");
     let commitment = commit::<Tom1>(EXPIRY, &bob, &secret);
     assert!(verify_proof::<Tom1>(&commitment, EXPIRY, &bob, &secret));
     assert!(!verify_proof::<Tom1>(
@@ -327,9 +327,10 @@ fn proof_opens_only_its_own_commitment() {
         &secret
     ));
     for other in [
-        ack_secret_data::<Tom1>(&[5; 32], 1, 7),
-        ack_secret_data::<Tom1>(&[5; 32], 0, 8),
-        ack_secret_data::<Tom1>(&[6; 32], 0, 7),
+        ack_secret_bound::<Tom1>(&[5; 32], 1, 7, b"sealed"),
+        ack_secret_bound::<Tom1>(&[5; 32], 0, 8, b"sealed"),
+        ack_secret_bound::<Tom1>(&[6; 32], 0, 7, b"sealed"),
+        ack_secret_bound::<Tom1>(&[5; 32], 0, 7, b"another"),
     ] {
         assert!(!verify_proof::<Tom1>(&commitment, EXPIRY, &bob, &other));
     }

@@ -226,13 +226,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         match code {
             NackCode::NoKey if !self.heeds_no_key(idx) => Ok(None),
             NackCode::NoKey if flow::is_only_behind(self, idx) && self.reseal(idx) => Ok(None),
-            NackCode::NoKey if !planted!(NackDowngrades) => self.on_no_key(idx, contact),
-            NackCode::NoKey => {
-                if !in_session {
-                    self.prekey_refused(idx, contact);
-                }
-                self.renew(idx, contact)
-            }
+            NackCode::NoKey if planted!(NackDowngrades) => self.downgrade(idx, contact),
+            NackCode::NoKey => self.on_no_key(idx, contact),
             NackCode::TooBig | NackCode::Full | NackCode::NoRoute => {
                 self.routing.failed(dst, link, code == NackCode::NoRoute);
                 if code == NackCode::Full {
@@ -260,9 +255,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// The recipient has lost our session, so seal the message again as a 0-RTT message.
-    pub(crate) fn renew(&mut self, idx: Idx, at: ContactRef) -> Step {
+    /// A planted bug: believes NO_KEY, and seals the message again as a 0-RTT message.
+    fn downgrade(&mut self, idx: Idx, at: ContactRef) -> Step {
         let lost = self.delivery.outbox.get(idx).and_then(|m| m.session);
+        if lost.is_none() {
+            self.prekey_refused(idx, at);
+        }
         self.session.contacts.renew(self.cx.now, at, lost)?;
         if !self.reseal(idx) {
             return Err(DropReason::NackLimited.into());

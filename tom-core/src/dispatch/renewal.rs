@@ -1,4 +1,4 @@
-//! A hardened node's answer to NO_KEY. It may be true or forged, so the envelope keeps its schedule while an empty
+//! A node's answer to NO_KEY. It may be true or forged, so the envelope keeps its schedule while an empty
 //! handshake fetches a new session. Spec: hardening, "No downgrade".
 
 use super::World;

@@ -80,17 +80,13 @@ impl Sessions<'_> {
         let idx = contact.send.and_then(|sid| self.sessions.find(&sid.0));
         let current = idx.and_then(|idx| self.sessions.get(idx));
         let worn = current.is_some_and(|session| session.rx.is_worn());
-        // Its RESP was lost, and a punch waits for it. Spec NAT-35.
-        let lost = config.punches()
-            && offer.explicit
-            && current.is_some_and(|session| session.handshake.has_resp());
         let evicted = current.is_none() && evicts_sessions_in_use(config, self.sessions.capacity());
-        // Its sender's messages wait for this session. Spec HRD-11.
+        // Its sender's messages, or a punch, wait for this session. Spec HRD-11, NAT-35.
         let requested = offer.explicit;
         // Spec HYB-11.
         let is_stronger =
             offer.is_hybrid.is_set() && current.is_some_and(|session| !session.is_hybrid.is_set());
-        if recent && !worn && !lost && !evicted && !requested && !is_stronger {
+        if recent && !worn && !evicted && !requested && !is_stronger {
             return None;
         }
         let binding = binding::<C>(responder.ck(), 0, offer.sid)?;

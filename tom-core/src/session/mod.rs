@@ -258,7 +258,7 @@ impl Sessions<'_> {
         !in_use && sid != [0; 4]
     }
 
-    /// A session id that tells the peer that this node binds proofs, and whether it is the owner. Spec HRD-1, DEV-25.
+    /// This node's id for a new session. It also tells the peer whether that is the owner. Spec HRD-1, DEV-25.
     fn binding_sid<C: Suite>(&self, ck: &[u8; 32], dir: u8, is_to_owner: bool) -> Option<Sid> {
         let all = crypto::binding_sids::<C>(ck, dir);
         let mut at = if is_to_owner { SIDS_FOR_OWNER } else { 0 };

@@ -63,7 +63,6 @@ fn session(sid: u8, contact: ContactRef) -> Session {
         peer_sid: Sid([sid, 0, 0, sid]),
         contact,
         handshake: super::Handshake::AFTER_RESP,
-        bound: false,
         created: NOW,
         has_deadlines: false,
         aged: Span::ZERO,
@@ -177,7 +176,7 @@ impl End {
         self.seal_within(now, 70_000, content, request(at, content.len()))
     }
 
-    /// Seals a 0-RTT message that offers a session, also during a renewal, as a peer that is not hardened does.
+    /// Seals a 0-RTT message that offers a session, also during a renewal.
     fn seal_offer(&mut self, now: Instant, to: &PublicKey) -> Sent {
         let at = self.tables().chosen(to);
         if !self.tables().is_renewing(at) {

@@ -14,7 +14,7 @@ use tom_core::wire::{Frame, Handle, Kind, NackCode, Ping, ReachAnswer, Reference
 
 use super::lab::{FAR, Lab, NEAR, ask};
 use crate::tape::OwnedInput;
-use crate::tape::forger::{self, EXPIRY, Forger, Session, Shot, framed};
+use crate::tape::forger::{self, EXPIRY, Forger, Session, Shot, SidChoice, framed};
 use crate::tape::world::{EPOCH, Options, keys, public};
 
 /// Makes the node count the reason; the counters afterwards.

@@ -2,6 +2,7 @@
 
 mod downgrades;
 mod proofs;
+mod unbound;
 
 use tom_core::config::Settings;
 use tom_core::time::Span;

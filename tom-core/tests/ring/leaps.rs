@@ -1,7 +1,7 @@
 //! Relays that spend no hop. Spec: ring, "Leaps".
 
 use tom_core::wire::open::Locator;
-use tom_core::wire::{Sid, set_path};
+use tom_core::wire::set_path;
 
 use super::*;
 
@@ -55,7 +55,7 @@ fn seeing(listed: Who) -> Stage {
 /// Gives the host a copy with this `hop`, and returns the copy that it forwards to [`ONWARD`].
 fn forwarded(stage: &mut Stage, dst: Who, hop: u8) -> Option<Vec<u8>> {
     let shot = Shot {
-        offer: Some(Sid([1; 4])),
+        offer: Some(forger::SidChoice::Binding),
         ..Shot::new(b"\x81hello")
     };
     let (mut envelope, _) = Forger::new(hop.into()).seal(&key(dst), shot);

@@ -15,11 +15,29 @@ use super::world::EPOCH;
 /// When everything the forger makes ends.
 pub const EXPIRY: u32 = EPOCH as u32 + 3_600;
 
+/// Which session id the forger chooses.
+#[derive(Clone, Copy, Debug)]
+pub enum SidChoice {
+    /// Its first binding id, as a node does.
+    Binding,
+    /// One that is no binding id.
+    Unbound,
+}
+
+impl SidChoice {
+    fn sid(self, ck: &[u8; 32], dir: u8) -> Sid {
+        match self {
+            Self::Binding => Sid(crypto::binding_sids::<Tom1>(ck, dir)[0]),
+            Self::Unbound => Sid([8; 4]),
+        }
+    }
+}
+
 /// How a one-shot is made.
 #[derive(Clone, Copy, Debug)]
 pub struct Shot<'a> {
     pub content: &'a [u8],
-    pub offer: Option<Sid>,
+    pub offer: Option<SidChoice>,
     pub kid: u8,
     pub expiry: u32,
     /// A commitment that the keys do not give.
@@ -69,13 +87,13 @@ impl Forger {
     }
 
     /// The answer to a one-shot that was opened: message 2.
-    pub fn answer(&mut self, responder: &Responder) -> [u8; 53] {
+    pub fn answer(&mut self, responder: &Responder, choice: SidChoice) -> [u8; 53] {
         let mut out = [0; 53];
         let terms = RespPayload::parse(&[0, 0, 0, 0, 0])
             .expect("narrow terms")
             .terms;
         let payload = RespPayload {
-            sid: Sid([8; 4]),
+            sid: choice.sid(responder.ck(), 1),
             terms,
         };
         out[noise::PAYLOAD2_AT..noise::PAYLOAD2_AT + RespPayload::LEN]
@@ -92,11 +110,27 @@ impl Forger {
 
     /// A one-shot, and what reads its answer.
     pub fn seal(&mut self, to: &PublicKey, shot: Shot<'_>) -> (Vec<u8>, Initiator) {
+        let e = self.ephemeral();
+        // The chaining key does not depend on the payload, so a draft gives it.
+        let sid = shot.offer.map(|choice| {
+            let (_, draft) = self.seal_with(to, shot, &e, None);
+            choice.sid(draft.ck(), 0)
+        });
+        self.seal_with(to, shot, &e, sid)
+    }
+
+    fn seal_with(
+        &self,
+        to: &PublicKey,
+        shot: Shot<'_>,
+        e: &[u8; 32],
+        sid: Option<Sid>,
+    ) -> (Vec<u8>, Initiator) {
         let flags = Flags::new(Class::Normal).with_commit(true);
         let noise_at = seal_noise_at(flags);
         let payload = SealPayload {
             sign: self.keys.public().sign_bit(),
-            sid: shot.offer,
+            sid,
             terms: RespPayload::parse(&[0, 0, 0, 0, 0])
                 .expect("narrow terms")
                 .terms,
@@ -119,16 +153,9 @@ impl Forger {
         let prologue =
             crypto::seal_prologue(Kind::Seal.vt(), flags.byte(), shot.expiry, shot.kid, to);
         let ss = self.keys.agree(&to.to_x()).expect("a good key");
-        let e = self.ephemeral();
-        let written = noise::write1::<Tom1>(
-            &mut out[noise_at..],
-            &prologue,
-            &e,
-            &self.x,
-            &ss,
-            &to.to_x(),
-        )
-        .expect("a good key");
+        let written =
+            noise::write1::<Tom1>(&mut out[noise_at..], &prologue, e, &self.x, &ss, &to.to_x())
+                .expect("a good key");
         let secret = crypto::ack_secret_seal::<Tom1>(written.initiator.ck());
         let mut commit = crypto::commit::<Tom1>(shot.expiry, &to.handle(), &secret);
         commit[0] ^= u8::from(shot.false_commit);
@@ -179,9 +206,6 @@ impl Session {
         for _ in 0..n / 64 {
             key = key.next::<Tom1>();
         }
-        let secret = crypto::ack_secret_data::<Tom1>(self.split.ack_root.as_bytes(), 0, n);
-        let mut commit = crypto::commit::<Tom1>(EXPIRY, &self.to.handle(), &secret);
-        commit[0] ^= u8::from(false_commit);
         let head = Head {
             kind: Kind::Data,
             flags,
@@ -193,7 +217,7 @@ impl Session {
         let at = data_sealed_at(flags);
         let mut out = vec![0; at + content.len()];
         let n16 = (n & 0xFFFF) as u16;
-        emit_data_head(&mut out, &head, self.sid, n16, Some(Commit(commit))).expect("room");
+        emit_data_head(&mut out, &head, self.sid, n16, Some(Commit([0; 8]))).expect("room");
         out[at..].copy_from_slice(content);
         let aad = crypto::data_aad(
             Kind::Data.vt(),
@@ -202,10 +226,15 @@ impl Session {
             &self.to,
             &self.sid.0,
             n,
-            Some(&commit),
+            None,
         );
         let tag = Tom1::aead_seal(key.as_bytes(), u64::from(n), aad.as_bytes(), &mut out[at..]);
         out.extend(tag);
+        let root = self.split.ack_root.as_bytes();
+        let secret = crypto::ack_secret_bound::<Tom1>(root, 0, n, &out[at..]);
+        let mut commit = crypto::commit::<Tom1>(EXPIRY, &self.to.handle(), &secret);
+        commit[0] ^= u8::from(false_commit);
+        set_commit(&mut out, Kind::Data, Commit(commit)).expect("room");
         out
     }
 }

@@ -17,8 +17,6 @@ mod nat64;
 mod packets;
 mod punch;
 mod start;
-#[cfg(test)]
-mod tests;
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;

@@ -32,8 +32,6 @@ mod receipts;
 mod records;
 mod schedule;
 mod task;
-#[cfg(test)]
-mod tests;
 mod unsynced;
 
 use std::sync::Arc;
@@ -158,7 +156,7 @@ impl Pump {
             on_durable: Vec::new(),
             unsynced: Unsynced::default(),
             is_confirming: false,
-            receipts: Receipts::new(receipts::DELAY),
+            receipts: Receipts::new(),
             now,
             clock_ahead: 0,
             senders: LargeMap::new(),

@@ -44,11 +44,6 @@ impl Network {
     }
 
     pub(crate) fn check(&mut self, now: Instant) -> Change {
-        // A test that puts its clock forward has not slept.
-        #[cfg(test)]
-        if tom_host::clock::PAUSED.get().is_some() {
-            return Change::Same;
-        }
         self.compare(own_addresses(), (now, Moment::now()))
     }
 

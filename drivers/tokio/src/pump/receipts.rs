@@ -32,7 +32,6 @@ struct Waiting<T> {
 /// The datagrams of receipts that wait for company.
 #[derive(Debug)]
 pub(super) struct Receipts<T> {
-    delay: Span,
     links: LargeMap<LinkId, History>,
     /// Oldest first.
     waiting: Vec<Waiting<T>>,
@@ -43,9 +42,8 @@ fn has_only_receipts(bytes: &[u8]) -> bool {
 }
 
 impl<T> Receipts<T> {
-    pub(super) const fn new(delay: Span) -> Self {
+    pub(super) const fn new() -> Self {
         Self {
-            delay,
             links: LargeMap::new(),
             waiting: Vec::new(),
         }
@@ -56,18 +54,18 @@ impl<T> Receipts<T> {
         let history = self.links.entry(link).or_default();
         if !has_only_receipts(bytes) {
             if let Some(since) = history.unfollowed_since.take() {
-                history.was_followed_soon = now.since(since) < self.delay;
+                history.was_followed_soon = now.since(since) < DELAY;
             }
             return false;
         }
         let since = *history.unfollowed_since.get_or_insert(now);
-        history.was_followed_soon && now.since(since) < self.delay && self.waiting.len() < CAPACITY
+        history.was_followed_soon && now.since(since) < DELAY && self.waiting.len() < CAPACITY
     }
 
     pub(super) fn hold(&mut self, now: Instant, link: LinkId, datagram: T) {
         self.waiting.push(Waiting {
             link,
-            until: now.plus(self.delay),
+            until: now.plus(DELAY),
             datagram,
         });
     }
@@ -119,7 +117,7 @@ mod tests {
 
     #[test]
     fn receipts_wait_only_where_the_last_ones_were_soon_followed() {
-        let mut receipts = Receipts::new(DELAY);
+        let mut receipts = Receipts::new();
         assert!(!exchange(&mut receipts, 0, Span::ZERO));
         assert!(!receipts.should_wait(Instant::ZERO, LinkId(2), &receipt()));
         assert!(exchange(&mut receipts, 1, DELAY));
@@ -130,7 +128,7 @@ mod tests {
 
     #[test]
     fn receipts_that_nothing_follows_leave_in_order_and_on_time_and_fill_no_more_than_their_room() {
-        let mut receipts = Receipts::new(DELAY);
+        let mut receipts = Receipts::new();
         let now = Instant::ZERO;
         exchange(&mut receipts, 0, Span::ZERO);
         for number in 0..CAPACITY {

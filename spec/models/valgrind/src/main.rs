@@ -110,8 +110,6 @@ fn main() {
     let (at_alice, at_bob) = answer(&alice, &initiator, &responder);
     let n = 65;
     send(&at_alice, &at_bob, n);
-    let unbound = |end: &Split| crypto::ack_secret_data::<Tom1>(end.ack_root.as_bytes(), 0, n);
-    prove(&unbound(&at_alice), &unbound(&at_bob));
     let sealed = [6; CONTENT_LEN];
     let secret_of =
         |end: &Split| crypto::ack_secret_bound::<Tom1>(end.ack_root.as_bytes(), 0, n, &sealed);

@@ -336,8 +336,7 @@ impl Custody<'_> {
             self.state.refusals.note(item);
         }
         // A later run of the recipient may have the key. Spec LET-8.
-        let heeds_arg = is_unreadable || code == NackCode::NoKey;
-        let may_be_read_later = heeds_arg && arg == NO_KEY_FOR_NOW;
+        let may_be_read_later = code == NackCode::NoKey && arg == NO_KEY_FOR_NOW;
         if (code == NackCode::Full || may_be_read_later)
             && cx.config.has_windows()
             && let Some(item) = self.items.by_key_mut(&reference.0)

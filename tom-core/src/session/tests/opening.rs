@@ -8,12 +8,10 @@ const EXPIRY_AT: usize = 3;
 const KID_AT: usize = 15;
 const SEAL_COMMIT: core::ops::Range<usize> = 16..24;
 
-/// Two ends that share a session which is not bound, as with a peer that is not hardened.
+/// Two ends that share a session.
 fn met() -> (End, End) {
     let (mut a, mut b) = (End::new(1), End::new(2));
-    let (ours, theirs) = meet(&mut a, &mut b, NOW);
-    a.tables().session(ours).bound = false;
-    b.tables().session(theirs).bound = false;
+    meet(&mut a, &mut b, NOW);
     (a, b)
 }
 
@@ -38,7 +36,7 @@ fn crafted(a: &mut End, b: &End, content: &[u8], commit: Option<[u8; 8]>) -> Sen
         &b.public(),
         &sid.0,
         *n,
-        commit.as_ref(),
+        None,
     );
     let mut body = content.to_vec();
     let tag = Tom1::aead_seal(key.as_bytes(), u64::from(*n), aad.as_bytes(), &mut body);
@@ -205,54 +203,28 @@ fn a_known_sender_costs_one_agreement_less() {
     assert_eq!(signs, [true; 2], "senders of both signs");
 }
 
-/// SES-26, SES-31: each change gives the right drop reason and leaves the state alone.
+/// SES-26, HRD-3, HRD-4: each change gives the right drop reason and leaves the state alone.
 #[test]
 fn a_changed_session_message_changes_nothing() {
     let (mut a, mut b) = met();
-    let (first, second) = (
-        a.seal(NOW, &key(2), b"first").unwrap(),
-        a.seal(NOW, &key(2), b"second").unwrap(),
-    );
-    let expiry = EXPIRY_AT..EXPIRY_AT + 4;
-    let sealed = 29..first.bytes.len();
-    for (sent, unused) in [(&first, true), (&second, false)] {
-        for at in expiry.clone().chain(15..sealed.end) {
+    for content in [&b"first"[..], b"second"] {
+        let sent = a.seal(NOW, &key(2), content).unwrap();
+        for at in (EXPIRY_AT..EXPIRY_AT + 4).chain(15..sent.bytes.len()) {
             let mut bytes = sent.bytes.clone();
             bytes[at] ^= 0x10;
-            let reason = dropped(b.decrypt_data(NOW, &mut bytes, true));
             let expected = match at {
+                15..=18 => DropReason::UnknownSession,
                 // The high byte of the counter: 4,096 more.
                 20 => DropReason::TooFarAhead,
-                _ if sealed.contains(&at) && !unused => DropReason::BadTag,
-                _ => DropReason::UnknownSession,
+                21..29 => DropReason::BadCommit,
+                _ => DropReason::BadTag,
             };
+            let reason = dropped(b.decrypt_data(NOW, &mut bytes, true));
             assert_eq!(reason, expected, "{at}");
         }
-        assert!(b.read(NOW, sent).is_ok());
+        assert!(b.read(NOW, &sent).is_ok());
+        assert_eq!(proof_again(b.read(NOW, &sent)), Some(sent.sealed.secret));
     }
-}
-
-/// HRD-2, HRD-3, HRD-4.
-#[test]
-fn a_changed_message_of_a_bound_session_changes_nothing() {
-    let (mut a, mut b) = (End::new(1), End::new(2));
-    let (ours, theirs) = meet(&mut a, &mut b, NOW);
-    assert!(a.tables().session(ours).bound && b.tables().session(theirs).bound);
-    let sent = a.seal(NOW, &key(2), b"first").unwrap();
-    for at in (EXPIRY_AT..EXPIRY_AT + 4).chain(15..sent.bytes.len()) {
-        let mut bytes = sent.bytes.clone();
-        bytes[at] ^= 0x10;
-        let expected = match at {
-            15..=18 => DropReason::UnknownSession,
-            20 => DropReason::TooFarAhead,
-            21..29 => DropReason::BadCommit,
-            _ => DropReason::BadTag,
-        };
-        let reason = dropped(b.decrypt_data(NOW, &mut bytes, true));
-        assert_eq!(reason, expected, "{at}");
-    }
-    assert!(b.read(NOW, &sent).is_ok());
-    assert_eq!(proof_again(b.read(NOW, &sent)), Some(sent.sealed.secret));
 }
 
 #[test]
@@ -284,14 +256,12 @@ fn a_session_message_is_cut_nowhere() {
             |_, _, _| Ok(()),
         );
         let reason = dropped(decrypted);
-        if len < 29 + TAG_LEN {
-            assert!(
-                matches!(reason, DropReason::Truncated | DropReason::UnknownSession),
-                "{len}"
-            );
+        let expected = if len < 29 + TAG_LEN {
+            DropReason::Truncated
         } else {
-            assert_eq!(reason, DropReason::UnknownSession, "{len}");
-        }
+            DropReason::BadTag
+        };
+        assert_eq!(reason, expected, "{len}");
     }
     assert!(b.read(NOW, &sent).is_ok());
 }

@@ -43,31 +43,27 @@ fn the_length_said_is_the_longest_step_not_above_what_is_opened() {
     }
 }
 
-/// SES-12.
+/// SES-12, HRD-1.
 #[test]
 fn a_fresh_sid_is_neither_live_nor_pending() {
-    // The same seed draws the same sids: the first two are taken before the third is asked for.
-    let drawn: Vec<Sid> = {
-        let mut end = End::new(1);
-        let mut tables = end.tables();
-        (0..3).map(|_| tables.fresh_sid()).collect()
-    };
+    let ck = [7; 32];
+    let ids = crypto::binding_sids::<Tom1>(&ck, 0).map(Sid);
     let mut end = End::new(1);
     let mut tables = end.tables();
     let at = tables.chosen(&key(2));
     let mut live = session(1, at);
-    live.sid = drawn[0];
+    live.sid = ids[0];
     tables.enter(live);
     let initiator = crate::crypto::noise::Initiator::import(&[1; 96]);
     let pending = Offered {
         is_hybrid: IfHeap::default(),
         reference: Reference([1; 8]),
-        sid: drawn[1],
+        sid: ids[1],
         contact: at,
         initiator,
         expiry: EXPIRY,
         created: NOW,
     };
     assert!(tables.pending.insert(pending).is_ok());
-    assert_eq!(tables.fresh_sid(), drawn[2]);
+    assert_eq!(tables.binding_sid::<Tom1>(&ck, 0, false), Some(ids[2]));
 }

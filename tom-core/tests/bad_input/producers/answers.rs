@@ -86,9 +86,11 @@ pub(super) fn hints() -> Vec<(DropReason, Producer)> {
                 refuse_last_data(lab);
                 // An empty PAD makes the next session, and the message moves there.
                 let request = Shot {
-                    offer: Some(Sid([8; 4])),
+                    offer: Some(SidChoice::Binding),
                     ..Shot::new(&[0])
                 };
+                // Its first ephemeral key would give the first session's sid again.
+                peer.seal(lab.a.public(), request);
                 let (seal, _) = peer.seal(lab.a.public(), request);
                 lab.tell(NEAR, &framed(&seal));
                 lab.feed(OwnedInput::Tick);

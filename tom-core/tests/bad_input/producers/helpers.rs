@@ -63,7 +63,7 @@ pub(super) fn in_session(then: impl Fn(&mut Lab, &Session)) -> Stats {
     let (seal, initiator) = peer.seal(
         &to,
         Shot {
-            offer: Some(Sid([7; 4])),
+            offer: Some(SidChoice::Binding),
             ..Shot::new(HELLO)
         },
     );

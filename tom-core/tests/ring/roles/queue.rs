@@ -231,7 +231,7 @@ fn a_resp_waits_only_in_a_table_that_is_at_most_half_full() {
     for more in [0, 1] {
         let mut stage = jammed(&EQUALS);
         let shot = Shot {
-            offer: Some(tom_core::wire::Sid([1; 4])),
+            offer: Some(forger::SidChoice::Binding),
             ..Shot::new(b"\x81hello")
         };
         stage.forward(CLIENT, &Forger::new(1).seal(&key(1), shot).0, 0);
