@@ -53,7 +53,7 @@ class Chapter:
     @property
     def needed_for(self) -> str:
         profile = self.profile and f"[profile](conformance.md#profiles) `{self.profile}`."
-        addon = self.addon and f"The [add-on](profiles-0.1.md) `{self.addon}` tests it."
+        addon = self.addon and f"The [add-on](conformance-addons.md) `{self.addon}` tests it."
         return " ".join(filter(None, [profile, self.note, addon]))
 
 
@@ -81,7 +81,7 @@ def check_chapters(book: Book) -> Iterator[str]:
             yield f"{chapter.page}: a chapter says who needs it if and only if it has rules that bind"
         if chapter.profile not in ["", *PROFILES]:
             yield f"{chapter.page}: there is no profile {chapter.profile}"
-        if chapter.addon and f"| `{chapter.addon}` |" not in source("profiles-0.1").read_text():
+        if chapter.addon and f"| `{chapter.addon}` |" not in source("conformance").read_text():
             yield f"{chapter.page}: there is no add-on {chapter.addon}"
     words = len(source("client").read_text().split())
     if words > MAX_CLIENT_WORDS:

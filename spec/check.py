@@ -68,7 +68,7 @@ def rules():
     found, numbers = {}, {prefix: [] for prefix in PREFIX.values()}
     chapter_of = {prefix: page for page, prefix in PREFIX.items()}
     for path in sorted((SPEC / "src").glob("*.md")):
-        own = PREFIX.get(path.stem.replace("profiles-0.1", "conformance"))
+        own = PREFIX.get(path.stem)
         for no, line in items(path.read_text()):
             where = f"{path.name}:{no}"
             rule = re.match(r"- \*\*([A-Z]+)-(\d+)\*\* ", line)

@@ -264,7 +264,7 @@ NOTES = {
     "Counters rebuilt": "Edge cases of `SES-22`.",
     "Retries": "The times at which the reference sends copies over a link with a round trip of 50 ms, if no reply ever arrives (`DLV-8` to `DLV-10`).",
     "Entropy": "Draws from one stream, before and after reseeding; see [Entropy](entropy.md).",
-    "A conformance port's lines": "The [conformance runner](profiles-0.1.md#inspect) asks an implementation to parse the ACK above, first whole and then truncated.",
+    "A conformance port's lines": "The [conformance runner](conformance-member.md#functions) asks an implementation to parse the ACK above, first whole and then truncated.",
 }
 
 

@@ -87,11 +87,6 @@ class Checker:
                     self.reference(f"{path.name}:{test['tcId']}", test["specRef"])
                     for rule in test["rules"]:
                         self.rule(f"{path.name}:{test['tcId']}", rule, rules)
-        for path in sorted(folder.glob("transcripts/*.json")):
-            told = json.loads(path.read_text())
-            self.reference(path.name, told["specRef"])
-            for rule in told["rules"]:
-                self.rule(path.name, rule, rules)
         for path in sorted(folder.glob("mutants/*.toml")):
             for entry in [entry for entries in tomllib.loads(path.read_text()).values() if isinstance(entries, list) for entry in entries]:
                 for rule in entry.get("rules", [entry[key] for key in ("rule", "id") if key in entry]):
@@ -107,7 +102,7 @@ def self_test():
     with tempfile.TemporaryDirectory() as folder:
         root = Path(folder)
         book, suite = root / "book", root / "conformance"
-        for name in ("vectors", "transcripts", "mutants"):
+        for name in ("vectors", "mutants"):
             (suite / name).mkdir(parents=True)
         book.mkdir()
         good = '<h1 id="top">x</h1><a href="#top">a</a><a href="two.html#there">b</a><img src="a.svg"><a href="https://example.org/x">c</a>'
@@ -120,15 +115,14 @@ def self_test():
             (book / "one.html").write_text(good + bad * faulty)
             ref, rule = ("two.md#gone", "ENV-2") if faulty else ("two.md#there", "ENV-1")
             (suite / "vectors/v.json").write_text(json.dumps(case(ref, rule)))
-            (suite / "transcripts/t.json").write_text(json.dumps({"specRef": "gone.md#there" if faulty else "two.md#there", "rules": [rule]}))
             (suite / "mutants/mutants.toml").write_text(f'[[mutant]]\nname = "m"\nrule = "{rule}"\n')
             checker = Checker(book)
             checker.links()
             checker.suite(suite, {"ENV-1"})
-            expected = 5 + 2 + 3 if faulty else 0
+            expected = 5 + 3 if faulty else 0
             if len(checker.wrong) != expected:
                 sys.exit("\n".join([f"self-test: {len(checker.wrong)} faults told instead of {expected}", *checker.wrong]))
-    print("links.py tells all ten faults it is shown, and none where there is none")
+    print("links.py tells all eight faults it is shown, and none where there is none")
 
 
 def main():

@@ -54,8 +54,6 @@ def cases() -> Iterator[Evidence]:
         for group in json.loads(path.read_bytes())["testGroups"]:
             for vector in group["tests"]:
                 yield Evidence(f"{path.stem}:{vector['tcId']}", vector["rules"])
-    for path in sorted(SUITE.glob("transcripts/*.json")):
-        yield Evidence(path.stem, json.loads(path.read_bytes())["rules"])
     for path in sorted(SUITE.glob("src/behaviour/*/*.rs")):
         for area, table in re.findall(r'cases! \{ "([\w-]+)"(.*?)\}', path.read_text("utf-8"), re.DOTALL):
             for function, rules in re.findall(r'(\w+):\s+"([^"]*)"', table):

@@ -21,10 +21,6 @@ import tested  # noqa: E402
 
 SUITE = ROOT / "conformance"
 PROFILES = ["sensor", "client", "member"]
-FROZEN = "0.1"
-ALL_OF_FROZEN = (
-    "full+stream+open+custody+traversal+ring+roles+radio+encounters+ports+groups+hardening+hybrid+letters+sleep+sleeper+merit"
-)
 # Limits count CPU time, so that a busy machine fails nothing. A mutant gets ten times what the reference took, and these.
 SPARE_SECONDS = 10
 REFERENCE_SECONDS = 1800
@@ -38,14 +34,11 @@ class Kind(IntEnum):
     DIALOGUE = 1
     CORE_TEST = 2
     FLOOD_OR_NETWORK = 3
-    FROZEN_VECTORS = 4
-    STORIES = 5
-    TRANSCRIPT = 6
 
 
 @dataclass(frozen=True)
 class Detector:
-    """A test, a case, or the vectors of one file. `place` is its profile or its test program."""
+    """A test, a case, or the vectors of one file. `place` is its profile, its add-on or its test program."""
 
     kind: Kind
     place: str
@@ -68,15 +61,11 @@ def suite_detectors() -> Iterator[Detector]:
         vectors = [vector for group in groups for vector in group["tests"]]
         rules = frozenset(rule for vector in vectors for rule in vector["rules"])
         cases = frozenset(f"{path.stem}:{vector['tcId']}" for vector in vectors)
-        # A member is asked all functions of the other profiles.
-        yield Detector(Kind.VECTORS, "member", path.stem, rules, cases)
-        kind = Kind.STORIES if any(group["type"] == "node" for group in groups) else Kind.FROZEN_VECTORS
-        yield Detector(kind, FROZEN, path.stem, rules, cases)
+        # The last one is `member` or an add-on, and has all vectors of the file.
+        yield Detector(Kind.VECTORS, groups[0]["profiles"][-1], path.stem, rules, cases)
     for case in tested.cases():
         rules, cases = frozenset(case.rules), frozenset([case.name])
-        if (SUITE / f"transcripts/{case.name}.json").exists():
-            yield Detector(Kind.TRANSCRIPT, FROZEN, case.name, rules, cases)
-        elif ":" not in case.name:
+        if ":" not in case.name:
             kind = Kind.FLOOD_OR_NETWORK if case.name.startswith(("flood-", "network-")) else Kind.DIALOGUE
             # In a profile that it does not belong to, it passes nothing and so detects nothing.
             yield from (Detector(kind, profile, case.name, rules, cases) for profile in PROFILES)
@@ -154,25 +143,21 @@ class Bench:
         return Outcome(passed, failed, sorted(set(map(int, reached.read_text().split()))), seconds)
 
     def suite_command(self, detector: Detector, port: Path, scratch: Path) -> list[str]:
-        """The suite gets folders with only what it is to run. Reading all cases would take longer than running one."""
-        vectors, transcripts = scratch / "vectors", scratch / "transcripts"
+        """The suite gets a folder with only what it is to run. Reading all cases would take longer than running one."""
+        vectors = scratch / "vectors"
         vectors.mkdir()
-        transcripts.mkdir()
-        if detector.kind in (Kind.VECTORS, Kind.FROZEN_VECTORS, Kind.STORIES):
+        if detector.kind == Kind.VECTORS:
             only = f"{detector.name}:"
             shutil.copy(SUITE / f"vectors/{detector.name}.json", vectors)
         else:
             only = detector.name
             # The suite refuses a folder without vectors, and this file is small.
             shutil.copy(SUITE / "vectors/prekeys.json", vectors)
-        if detector.kind == Kind.TRANSCRIPT:
-            shutil.copy(SUITE / f"transcripts/{detector.name}.json", transcripts)
         options = {
             "port": shlex.quote(str(port)),
-            "profile": ALL_OF_FROZEN if detector.place == FROZEN else detector.place,
+            "profile": detector.place,
             "only": only,
             "vectors": vectors,
-            "transcripts": transcripts,
             "out": scratch,
             "patience": 24 * 3_600_000,
         }

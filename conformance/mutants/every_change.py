@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tries the suite on every change cargo-mutants can think of. By hand: a change takes some five seconds.
+"""Tries the suite on every change cargo-mutants can think of. By hand, since each change needs a build.
 
     cargo install cargo-mutants --locked
     conformance/mutants/every_change.py --part 0/8 --out survivors.json
@@ -39,14 +39,14 @@ class Suite:
         self.suite, self.tree = suite, clone(tree)
 
     def builds(self):
-        """Each build runs only briefly, so it has no engine and is not optimised."""
+        """Each build runs only briefly, so it is not optimised."""
         env = {**os.environ, "CARGO_TARGET_DIR": "build", "RUSTFLAGS": "-Awarnings"}
-        levels = [f"--config=profile.dev.package.{name}.opt-level=0" for name in ("tom-core", "tom-port")]
-        command = ["cargo", "build", "--quiet", "-p", "tom-port", "--no-default-features", *levels]
+        levels = [f"--config=profile.dev.package.{name}.opt-level=0" for name in ("tom-core", "tom-engine", "tom-port")]
+        command = ["cargo", "build", "--quiet", "-p", "tom-port", *levels]
         return subprocess.run(command, cwd=self.tree, env=env, stderr=subprocess.PIPE).returncode == 0
 
     def notices(self):
-        command = [self.suite, "run", "--fail-fast", "--profile", "full", "--show", "1", "--patience", "3000",
+        command = [self.suite, "run", "--fail-fast", "--no-soak", "--show", "1", "--patience", "3000",
                    "--port", str(self.tree / "build/debug/tom-port")]
         return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT).returncode != 0
 

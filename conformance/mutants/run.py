@@ -9,7 +9,7 @@ from itertools import groupby
 from pathlib import Path
 
 from builds import Builds
-from detectors import FROZEN, Bench, Detector, Kind, suite_detectors
+from detectors import Bench, Detector, Kind, suite_detectors
 from mutants import HOME, ROOT, Mutant, misfits, read_mutants
 
 RESULTS = HOME / "RESULTS.json"
@@ -59,7 +59,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument(
         "--part", type=part, default="1/1", metavar="K/N", help="every N-th mutant, and those without a recorded result"
     )
-    parser.add_argument("--bless", action="store_true", help="record the detectors, and try to replace those of version 0.1")
+    parser.add_argument("--bless", action="store_true", help="record the detectors")
     parser.add_argument("--suite", type=Path, default=ROOT / "target/debug/tom-conformance", help="the unchanged suite")
     parser.add_argument("--folder", type=Path, default=ROOT / "target/mutants", help="for the builds and the outcomes")
     return parser.parse_args()
@@ -86,7 +86,7 @@ def main() -> None:
     detected = 0
     for mutant in wanted:
         known = results.pop(mutant.name, {})
-        result = search(bench, detectors, mutant, {} if asked.bless and known.get("in") == FROZEN else known)
+        result = search(bench, detectors, mutant, known)
         if result:
             results[mutant.name] = result
             detected += 1

@@ -16,25 +16,22 @@ TABLE = re.compile(r"(?<=<!-- generated: ports begin -->\n).*(?=<!-- generated: 
 
 def profiles() -> list[str]:
     """The profiles and add-ons, in the order of the book."""
-    names = []
-    for page in "conformance.md", "profiles-0.1.md":
-        chapter = (ROOT / "spec/src" / page).read_text("utf-8")
-        section = chapter.partition("\n## Profiles\n")[2].partition("\n#")[0]
-        names += re.findall(r"^\| `([a-z-]+)` \|", section, re.MULTILINE)
-    return names
+    chapter = (ROOT / "spec/src/conformance.md").read_text("utf-8")
+    section = chapter.partition("\n## Profiles\n")[2].partition("\n#")[0]
+    return re.findall(r"^\| `([a-z-]+)` \|", section, re.MULTILINE)
 
 
 def claims(command: str) -> tuple[str, set[str]]:
     said = subprocess.check_output(shlex.split(command), input='{"id":1,"do":"hello"}\n', text=True, timeout=60)
     hello = json.loads(said)
-    return hello["language"].capitalize(), {name.removesuffix("-codec") for name in hello["profiles"]}
+    return hello["language"].capitalize(), set(hello["profiles"])
 
 
 def table(commands: list[str]) -> str:
     ports = dict(map(claims, commands))
     alike: dict[tuple[str, ...], list[str]] = {}
     for name in profiles():
-        cells = tuple("yes" if name.removesuffix("-codec") in claimed else "no" for claimed in ports.values())
+        cells = tuple("yes" if name in claimed else "no" for claimed in ports.values())
         alike.setdefault(cells, []).append(f"`{name}`")
     rows = [["profile or add-on", *ports], ["---"] * (len(ports) + 1)]
     rows += [[", ".join(names), *cells] for cells, names in alike.items()]

@@ -73,7 +73,7 @@ pub(crate) fn is_tuning(rule: &str) -> bool {
     TUNING.contains(rule)
 }
 
-/// The comment of a vector or the name of a transcript, as a report shows it.
+/// The comment of a vector, as a report shows it.
 pub(crate) fn in_its_terms(text: &str) -> String {
     let is_end = |char: char| !char.is_alphanumeric() && char != '-';
     let with_term = |piece: &str| {

@@ -4,87 +4,69 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Result, bail, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::profile::{Addon, Profile};
+use crate::profile::Profile;
 
 /// A file of vectors.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct File {
+pub(crate) struct File {
     /// What it is about.
-    pub algorithm: String,
+    pub(crate) algorithm: String,
     /// The name of its schema.
-    pub schema: String,
+    pub(crate) schema: String,
     /// How many cases.
-    pub number_of_tests: u32,
+    pub(crate) number_of_tests: u32,
     /// What each flag means.
-    pub notes: BTreeMap<String, String>,
+    pub(crate) notes: BTreeMap<String, String>,
     /// The cases.
-    pub test_groups: Vec<Group>,
+    pub(crate) test_groups: Vec<Group>,
 }
 
 /// Cases of one kind.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Group {
-    /// `inspect` for single requests, or `node` for stories.
-    #[serde(rename = "type")]
-    pub kind: String,
-    /// The function inspected, or the subject of the stories. Reports call it the area.
-    pub what: String,
-    /// The smallest profile that must pass these cases.
-    pub profile: Profile,
-    /// If set, the cases run only when this add-on is requested.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub addon: Option<Addon>,
+pub(crate) struct Group {
+    /// The function that is inspected. Reports call it the area.
+    pub(crate) what: String,
+    /// The profiles and add-ons that have these cases.
+    pub(crate) profiles: Vec<Profile>,
     /// The cases.
-    pub tests: Vec<Case>,
+    pub(crate) tests: Vec<Case>,
 }
 
 /// One case.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Case {
+pub(crate) struct Case {
     /// Its number in the file.
-    pub tc_id: u32,
+    pub(crate) tc_id: u32,
     /// What it is, in words.
-    pub comment: String,
+    pub(crate) comment: String,
     /// Chapter and heading: `envelope.md#seal`.
-    pub spec_ref: String,
+    pub(crate) spec_ref: String,
     /// The rules it is about.
-    pub rules: Vec<String>,
+    pub(crate) rules: Vec<String>,
     /// What is special about the case, or what makes it invalid.
-    pub flags: Vec<String>,
+    pub(crate) flags: Vec<String>,
     /// Whether the book accepts it.
-    pub result: Expected,
-    /// The request without `id`, `do` and `what`. A story has `reset` and `steps`.
-    pub ask: Map<String, Value>,
-    /// The reply without `id`. For a story: fields of the last reply.
-    pub expect: Map<String, Value>,
+    pub(crate) result: Expected,
+    /// The request without `id`, `do` and `what`.
+    pub(crate) ask: Map<String, Value>,
+    /// The reply without `id`.
+    pub(crate) expect: Map<String, Value>,
     /// Other replies that the book allows. Only acceptable cases have them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub also: Vec<Map<String, Value>>,
-}
-
-impl Case {
-    /// Whether the case needs more than a profile offers: small tables or the open network.
-    #[must_use]
-    pub fn asks_for_more(&self) -> bool {
-        let Some(config) = self.ask.get("reset").map(|reset| &reset["config"]) else {
-            return false;
-        };
-        let limits = config["limits"].as_object();
-        limits.is_some_and(|limits| !limits.is_empty()) || !config["open"].is_null()
-    }
+    pub(crate) also: Vec<Map<String, Value>>,
 }
 
 /// Whether the book accepts something.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Expected {
+pub(crate) enum Expected {
     /// It does.
     Valid,
     /// It does not.
@@ -100,20 +82,9 @@ pub(crate) fn request(what: &str, fields: &Value) -> Map<String, Value> {
     request
 }
 
-/// The requests of a story, in their order: the reset, then each step.
-///
-/// # Errors
-/// The story has no steps.
-pub fn story(ask: &Value) -> Result<Vec<Map<String, Value>>> {
-    let steps = ask["steps"].as_array().context("a story without steps")?;
-    let steps = steps.iter().map(|step| request("step", step));
-    let reset = request("reset", &ask["reset"]);
-    Ok(std::iter::once(reset).chain(steps).collect())
-}
-
 /// A file that cannot be used.
 #[derive(Debug, thiserror::Error)]
-pub enum Unreadable {
+pub(crate) enum Unreadable {
     /// It is missing or unreadable.
     #[error("{}: {source}", path.display())]
     Io {
@@ -139,15 +110,10 @@ const SCHEMA: &str = include_str!("../schema/vectors.json");
 ///
 /// # Errors
 /// The file is unreadable or malformed.
-pub fn read(path: &Path) -> Result<File, Unreadable> {
-    parse(path, checked)
-}
-
-/// Reads a file and parses it. Errors name the file.
-pub(crate) fn parse<T>(path: &Path, parser: fn(&str) -> Result<T>) -> Result<T, Unreadable> {
+pub(crate) fn read(path: &Path) -> Result<File, Unreadable> {
     let path = path.to_owned();
     match std::fs::read_to_string(&path) {
-        Ok(text) => parser(&text).map_err(|error| Unreadable::Shape {
+        Ok(text) => checked(&text).map_err(|error| Unreadable::Shape {
             path,
             what: error.to_string(),
         }),
@@ -180,7 +146,7 @@ fn checked(text: &str) -> Result<File> {
 
 impl File {
     /// All cases in their order.
-    pub fn cases(&self) -> impl Iterator<Item = &Case> {
+    pub(crate) fn cases(&self) -> impl Iterator<Item = &Case> {
         self.test_groups.iter().flat_map(|group| &group.tests)
     }
 }
@@ -189,7 +155,7 @@ impl File {
 ///
 /// # Errors
 /// The directory cannot be read.
-pub fn files(directory: &Path) -> Result<Vec<PathBuf>, Unreadable> {
+pub(crate) fn files(directory: &Path) -> Result<Vec<PathBuf>, Unreadable> {
     let path = directory.to_owned();
     crate::files::list(directory, "json").map_err(|source| Unreadable::Io { path, source })
 }

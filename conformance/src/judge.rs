@@ -3,7 +3,6 @@
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
-use tom_core::error::DropReason;
 use tom_port::field_at;
 
 use crate::cases::Case;
@@ -11,7 +10,7 @@ use crate::cases::Case;
 /// How a case came out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING-KEBAB-CASE")]
-pub enum Status {
+pub(crate) enum Status {
     /// As the book says.
     Pass,
     /// The book allows the reply, but another one is preferred.
@@ -28,7 +27,7 @@ pub enum Status {
 
 impl Status {
     /// All of them, the best first.
-    pub const ALL: [Self; 6] = [
+    pub(crate) const ALL: [Self; 6] = [
         Self::Pass,
         Self::NonStrict,
         Self::Unsupported,
@@ -39,7 +38,7 @@ impl Status {
 
     /// Its name in reports.
     #[must_use]
-    pub const fn word(self) -> &'static str {
+    pub(crate) const fn word(self) -> &'static str {
         match self {
             Self::Pass => "PASS",
             Self::NonStrict => "NON-STRICT",
@@ -53,13 +52,13 @@ impl Status {
 
 /// The first difference between a reply and the expected one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Diff {
+pub(crate) struct Diff {
     /// A path such as `is.proofs[0].secret`. For bytes it includes the offset and the field.
-    pub at: String,
+    pub(crate) at: String,
     /// What is expected there.
-    pub expected: String,
+    pub(crate) expected: String,
     /// What the port replied.
-    pub got: String,
+    pub(crate) got: String,
 }
 
 impl Diff {
@@ -80,7 +79,7 @@ impl Diff {
 
 /// Judges a reply.
 #[must_use]
-pub fn judge(case: &Case, reply: &Value) -> (Status, Option<Diff>) {
+pub(crate) fn judge(case: &Case, reply: &Value) -> (Status, Option<Diff>) {
     if let Some(why) = reply["unsupported"].as_str() {
         let diff = Diff::new("unsupported", shown(&case.expect.clone().into()), why);
         return (Status::Unsupported, Some(diff));
@@ -97,12 +96,6 @@ pub fn judge(case: &Case, reply: &Value) -> (Status, Option<Diff>) {
 fn first_diff(expect: &Map<String, Value>, reply: &Value) -> Option<Diff> {
     for (name, expected) in expect {
         let got = &reply[name];
-        if name == "drops" {
-            match drops_diff(&sorted(expected), &sorted(got)) {
-                None => continue,
-                diff => return diff,
-            }
-        }
         if got.is_null() && !expected.is_null() {
             return Some(Diff::new(name, shown(expected), shown(&without_id(reply))));
         }
@@ -111,41 +104,6 @@ fn first_diff(expect: &Map<String, Value>, reply: &Value) -> Option<Diff> {
         }
     }
     None
-}
-
-/// The numbers of a list of drops, the lowest first. An absent list is empty.
-fn sorted(list: &Value) -> Vec<u8> {
-    let mut numbers: Vec<u8> = Vec::deserialize(list).unwrap_or_default();
-    numbers.sort_unstable();
-    numbers
-}
-
-/// The difference between two sorted lists of drops.
-pub(crate) fn drops_diff(expected: &[u8], got: &[u8]) -> Option<Diff> {
-    (expected != got).then(|| Diff::new("drops", drop_names(expected), drop_names(got)))
-}
-
-/// A sorted list of drops in words: `Replay (44) 3 times, InboxFull (50)`.
-pub(crate) fn drop_names(drops: &[u8]) -> String {
-    let mut names = Vec::new();
-    for same in drops.chunk_by(u8::eq) {
-        let number = same[0];
-        let name = match DropReason::ALL
-            .iter()
-            .find(|reason| reason.code() == number)
-        {
-            Some(reason) => format!("{reason:?} ({number})"),
-            None => number.to_string(),
-        };
-        names.push(match same.len() {
-            1 => name,
-            times => format!("{name} {times} times"),
-        });
-    }
-    if names.is_empty() {
-        return "none".to_owned();
-    }
-    names.join(", ")
 }
 
 pub(crate) fn without_id(reply: &Value) -> Value {

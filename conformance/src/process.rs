@@ -1,7 +1,6 @@
 //! Runs a port as a subprocess. Each request must get one line back in time. Spec CNF-1.
 
 mod group;
-mod v2;
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::process::{Command, Stdio};
@@ -11,10 +10,7 @@ use std::time::Duration;
 use jsonschema::Validator;
 use serde_json::{Map, Value};
 
-use crate::profile::{Asked, ProfileV2};
-use crate::run::Plan;
 pub(crate) use group::Group;
-use v2::{Translated, Translator};
 
 /// The longest line a port may write, in bytes.
 const LONGEST: u64 = 4 << 20;
@@ -23,7 +19,7 @@ const WAITING: usize = 16;
 
 /// A failure of the port's process, as opposed to a wrong reply.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Fault {
+pub(crate) enum Fault {
     /// It could not be started.
     #[error("the port does not start: {0}")]
     Start(String),
@@ -46,7 +42,7 @@ pub enum Fault {
 
 /// A running port.
 #[derive(Debug)]
-pub struct Process {
+pub(crate) struct Process {
     group: Group,
     /// A separate thread writes these, so a port that does not read cannot block the runner.
     requests: Option<SyncSender<String>>,
@@ -56,8 +52,6 @@ pub struct Process {
     next: u64,
     /// Whether each request so far got one line with its `id`.
     in_step: bool,
-    /// Set for a port of version 0.2.
-    translator: Option<Translator>,
 }
 
 /// The schema of replies.
@@ -68,7 +62,7 @@ impl Process {
     ///
     /// # Errors
     /// It does not start.
-    pub fn start(command: &str, patience: Duration) -> Result<Self, Fault> {
+    pub(crate) fn start(command: &str, patience: Duration) -> Result<Self, Fault> {
         let fault = |error: &dyn std::fmt::Display| Fault::Start(error.to_string());
         let words = shell_words::split(command).map_err(|error| fault(&error))?;
         let (program, arguments) = words
@@ -117,40 +111,15 @@ impl Process {
             patience,
             next: 1,
             in_step: true,
-            translator: None,
         })
-    }
-
-    /// Starts a plan's port, for the requests of the version that is asked for.
-    pub(crate) fn start_for(plan: &Plan<'_>, asked: &Asked) -> Result<Self, Fault> {
-        let mut process = Self::start(plan.port, plan.patience)?;
-        process.translator = asked.v2().map(Translator::new);
-        Ok(process)
-    }
-
-    pub(crate) fn v2(&self) -> Option<ProfileV2> {
-        self.translator.as_ref().map(|it| it.profile)
     }
 
     /// Sends a request and waits for the reply. After a fault the process may be unusable.
     ///
     /// # Errors
     /// No valid reply came in time.
-    pub fn ask(&mut self, request: &Map<String, Value>) -> Result<Value, Fault> {
-        let Some(translator) = &self.translator else {
-            return self.exchange(request.clone());
-        };
-        let mut reply = match translator.request(request.clone()) {
-            Translated::Request(request) => self.exchange(request)?,
-            Translated::Reply(reply) => reply,
-        };
-        if let Some(translator) = &mut self.translator {
-            translator.note_reply(&mut reply);
-        }
-        Ok(reply)
-    }
-
-    fn exchange(&mut self, mut request: Map<String, Value>) -> Result<Value, Fault> {
+    pub(crate) fn ask(&mut self, request: &Map<String, Value>) -> Result<Value, Fault> {
+        let mut request = request.clone();
         self.in_step = false;
         match self.lines.try_recv() {
             Ok(_) => return Err(Fault::Flood),
@@ -189,7 +158,7 @@ impl Process {
             // `null` stands for an absent value.
             fields.retain(|_, value| !value.is_null());
             // A port may notice only while it writes a reply that it has none.
-            let ends = ["unsupported", "error", "starved"];
+            let ends = ["unsupported", "error"];
             if let Some(end) = ends.into_iter().find(|end| fields.contains_key(*end)) {
                 fields.retain(|name, _| name == end || name == "id");
             }
@@ -234,14 +203,6 @@ impl Process {
             std::thread::sleep(Duration::from_millis(10));
         }
         Fault::Crash("it closed its output and runs on".to_owned())
-    }
-}
-
-impl crate::transcript::Seat for Process {
-    type Fault = Fault;
-
-    fn ask(&mut self, request: &Map<String, Value>) -> Result<Value, Fault> {
-        Self::ask(self, request)
     }
 }
 

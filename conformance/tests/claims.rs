@@ -27,31 +27,29 @@ fn suite(command: &str, port: &str, flags: &[&str]) -> (Option<i32>, String) {
 }
 
 #[test]
-fn the_claimed_profile_runs_in_the_claimed_version() {
+fn only_the_claimed_profile_runs() {
     let folder = tempfile::tempdir().unwrap();
     let out = format!("--out={}", folder.path().display());
-    for version in ["0.2", "0.3"] {
-        let port = claiming(version, &["client"]);
-        let (code, said) = suite("run", &port, &["--only=keys:1", &out]);
-        assert_eq!(code, Some(0), "{said}");
-        assert_eq!(said.matches(", profile ").count(), 1, "{said}");
-        let report = std::fs::read_to_string(folder.path().join("results.md")).unwrap();
-        assert!(report.contains(&format!("client@{version}")), "{report}");
-    }
+    let port = claiming("0.3", &["client"]);
+    let (code, said) = suite("run", &port, &["--only=keys:1", &out]);
+    assert_eq!(code, Some(0), "{said}");
+    assert_eq!(said.matches(", profile ").count(), 1, "{said}");
+    let report = std::fs::read_to_string(folder.path().join("results.md")).unwrap();
+    assert!(report.contains("client@0.3"), "{report}");
 }
 
 #[test]
 fn each_of_several_claims_gets_its_own_reports() {
     let folder = tempfile::tempdir().unwrap();
     let out = format!("--out={}", folder.path().display());
-    let claims = ["codec", "leaf", "stream", "ports", "sensor", "client"];
+    let claims = ["stream", "sensor", "client"];
     let (code, said) = suite("run", &claiming("0.3", &claims), &["--only=keys:1", &out]);
     assert_eq!(code, Some(0), "{said}");
     let report = |name: &str| folder.path().join(name).join("results.md");
     for (name, profile) in [
         ("sensor", "sensor@0.3"),
         ("client", "client@0.3"),
-        ("leaf", "leaf+stream+ports-codec@0.1"),
+        ("stream", "stream@0.3"),
     ] {
         let text = std::fs::read_to_string(report(name)).unwrap();
         assert!(text.contains(profile), "{text}");
@@ -64,13 +62,12 @@ fn each_of_several_claims_gets_its_own_reports() {
 
 #[test]
 fn a_failure_in_one_profile_fails_the_run() {
-    // Only a client is asked to read invites, and it runs before the codec.
+    // A client is asked to read invites, and runs before the add-on, in which nothing fails.
     let port = edited(
-        r#"s/"profiles":\[[^]]*\]/"profiles":["client","codec"]/;s/"places":\[/&"nowhere:1",/"#,
+        r#"s/"profiles":\[[^]]*\]/"profiles":["client","stream"]/;s/"places":\[/&"nowhere:1",/"#,
     );
     let (code, said) = suite("run", &port, &["--only=invite"]);
     assert!(said.contains("client@0.3: RED"), "{said}");
-    assert!(said.contains("codec@0.1: incomplete"), "{said}");
     assert_eq!(code, Some(1));
 }
 

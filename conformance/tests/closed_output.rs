@@ -17,10 +17,10 @@ fn unread(arguments: &[&str]) -> Option<i32> {
 
 #[test]
 fn explain_ends_with_its_usual_code() {
-    for case in ["first-contact.sender", "envelope:70", "DLV-1"] {
+    for case in ["basics-each-copy-gets-taken", "envelope:70", "DLV-1"] {
         assert_eq!(unread(&["explain", case]), Some(0), "{case}");
     }
-    assert_eq!(unread(&["explain", "no-such.node"]), Some(2));
+    assert_eq!(unread(&["explain", "no-such-case"]), Some(2));
 }
 
 #[test]

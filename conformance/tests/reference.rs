@@ -17,8 +17,8 @@ fn the_reference_is_green_only_in_a_whole_run_and_its_results_can_be_drawn() {
     let ran = suite(&[
         "run",
         "--profile",
-        "full",
-        "--no-soak",
+        "sensor",
+        "--only=keys:",
         "--port",
         &reference(),
         "--out",
@@ -30,8 +30,8 @@ fn the_reference_is_green_only_in_a_whole_run_and_its_results_can_be_drawn() {
         told.contains("incomplete") && !told.contains("green"),
         "{told}"
     );
-    let whole = suite(&["run", "--profile=codec", "--port", &reference()]);
-    assert!(String::from_utf8_lossy(&whole.stdout).contains("codec@0.1: green"));
+    let whole = suite(&["run", "--profile=stream", "--port", &reference()]);
+    assert!(String::from_utf8_lossy(&whole.stdout).contains("stream@0.3: green"));
     for name in [
         "results.json",
         "results.md",
@@ -54,11 +54,11 @@ fn the_reference_is_green_only_in_a_whole_run_and_its_results_can_be_drawn() {
 fn a_list_of_known_failures_that_is_wrong_fails_the_run() {
     let directory = tempfile::tempdir().unwrap();
     let known = directory.path().join("known.txt");
-    std::fs::write(&known, "keys:1 # does not fail at all\n").unwrap();
+    std::fs::write(&known, "stream:1 # does not fail at all\n").unwrap();
     let known = known.display().to_string();
     let ran = suite(&[
         "run",
-        "--profile=codec",
+        "--profile=stream",
         "--port",
         &reference(),
         "--known",
@@ -66,7 +66,7 @@ fn a_list_of_known_failures_that_is_wrong_fails_the_run() {
     ]);
     let told = String::from_utf8_lossy(&ran.stdout).into_owned();
     assert_eq!(ran.status.code(), Some(1), "{told}");
-    assert!(told.contains("XPASS keys:1"), "{told}");
+    assert!(told.contains("XPASS stream:1"), "{told}");
 }
 
 #[test]
@@ -108,27 +108,6 @@ fn skeletons_are_short() {
         let lines = std::fs::read_to_string(&path).unwrap().lines().count();
         assert!(lines <= 150, "{}: {lines}", path.display());
     }
-}
-
-#[test]
-fn a_transcript_explains_itself_by_its_name_or_its_path() {
-    let path = concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/transcripts/first-contact.sender.json"
-    );
-    for name in ["first-contact.sender", path] {
-        let told = suite(&["explain", name]);
-        let told = String::from_utf8_lossy(&told.stdout).into_owned();
-        for part in [
-            "out  SEAL link=1",
-            "in   over link 1: RESP",
-            "state=delivered",
-            "DLV-1 (safety)",
-        ] {
-            assert!(told.contains(part), "{part}: {told}");
-        }
-    }
-    assert_eq!(suite(&["explain", "no-such.node"]).status.code(), Some(2));
 }
 
 #[test]

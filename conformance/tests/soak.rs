@@ -7,7 +7,7 @@ use crate::common::reference;
 
 fn soak(port: &str, case: &str) -> Output {
     Command::new(env!("CARGO_BIN_EXE_tom-conformance"))
-        .args(["run", "--profile", "leaf", "--only", case, "--port", port])
+        .args(["run", "--profile", "sensor", "--only", case, "--port", port])
         .output()
         .unwrap()
 }
@@ -68,7 +68,7 @@ fn the_same_seed_gives_the_same_report() {
 fn a_port_that_has_no_node_fails_only_if_it_claims_one() {
     let no_node = r#"s/"pk":"[0-9a-f]*","id"/"unsupported":"no node","id"/"#;
     assert!(failure(no_node, "soak-steady").contains("no node"));
-    let edits = format!("{no_node};s/\"leaf\",\"relay\",\"full\",//");
+    let edits = format!("{no_node};s/\"sensor\",//");
     let pipeline = format!("{} | sed -u {}", reference(), shell_words::quote(&edits));
     let ran = soak(&shell_words::join(["sh", "-c", &pipeline]), "soak-steady");
     assert!(ran.status.success());

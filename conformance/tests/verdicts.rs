@@ -9,9 +9,20 @@ use tempfile::TempDir;
 
 use crate::common::{edited, reference};
 
-const PROFILES: &str = "codec leaf relay full sensor client member";
-const ADD_ONS: &str = "stream open custody traversal ring roles merit radio sleep sleeper hardening encounters-codec \
-    ports-codec groups-codec hybrid-codec letters-codec hybrid-node flow-node ports-node";
+const PROFILES: &str =
+    "sensor client member stream traversal radio sleep sleeper encounters-codec groups-codec";
+
+/// The dialogues that only forbid something, so that a node which does nothing passes them.
+const PROHIBITIONS: [&str; 8] = [
+    "answers-answer-gets-none",
+    "answers-hello-pause-grows",
+    "basics-leaf-forwards-nothing",
+    "homes-idle-link-is-closed-but-not-theirs",
+    "homes-relay-outside-the-ring-is-none",
+    "retries-flapping-links-cause-no-storm",
+    "retries-leaf-is-not-asked-to-forward",
+    "tables-ring-answers-are-limited",
+];
 
 const UNSUPPORTED: &str = r#""unsupported":"not written""#;
 
@@ -88,11 +99,9 @@ impl Run {
 
 /// A port that claims everything. `script` gives `sed` its other replies.
 fn claiming_all(folder: &Path, script: &str) -> String {
-    let claims = json!(Vec::from_iter(
-        PROFILES.split(' ').chain(ADD_ONS.split_whitespace())
-    ));
+    let claims = json!(Vec::from_iter(PROFILES.split(' ')));
     let hello =
-        format!(r#""name":"idle","version":"0","language":"sed","spec":"0.2","profiles":{claims}"#);
+        format!(r#""name":"idle","version":"0","language":"sed","spec":"0.3","profiles":{claims}"#);
     let path = folder.join("port.sed");
     std::fs::write(&path, format!("{}{script}", reply("hello", &hello))).unwrap();
     format!("sed -uE -f {}", path.display())
@@ -109,29 +118,20 @@ fn misled(script: &str) -> String {
     shell_words::join(["sh", "-c", &pipe])
 }
 
-/// One file of vectors and no transcript, so that a run loads quickly.
-fn few_cases(folder: &Path) -> [String; 2] {
-    let home = Path::new(env!("CARGO_MANIFEST_DIR"));
-    for kind in ["vectors", "transcripts"] {
-        std::fs::create_dir(folder.join(kind)).unwrap();
-    }
-    std::fs::copy(
-        home.join("vectors/keys.json"),
-        folder.join("vectors/keys.json"),
-    )
-    .unwrap();
-    ["vectors", "transcripts"].map(|kind| format!("--{kind}={}", folder.join(kind).display()))
+/// The option for a folder with one file of vectors, so that a run loads quickly.
+fn few_cases(folder: &Path) -> String {
+    let vectors = folder.join("vectors");
+    std::fs::create_dir(&vectors).unwrap();
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("vectors/stream.json");
+    std::fs::copy(file, vectors.join("stream.json")).unwrap();
+    format!("--vectors={}", vectors.display())
 }
 
 #[test]
 fn a_port_that_supports_nothing_passes_no_case_of_any_profile_or_add_on() {
     let folder = tempfile::tempdir().unwrap();
     let port = claiming_all(folder.path(), &reply("", UNSUPPORTED));
-    let everything = format!(
-        "full+{}",
-        Vec::from_iter(ADD_ONS.split_whitespace()).join("+")
-    );
-    for profile in [everything.as_str(), "sensor", "client", "member"] {
+    for profile in PROFILES.split(' ') {
         let run = Run::new(&port, profile, &[]);
         assert_eq!(run.results()["verdict"], "red", "{profile}");
         assert_eq!(run.cases_with("PASS"), [""; 0], "{profile}");
@@ -139,7 +139,7 @@ fn a_port_that_supports_nothing_passes_no_case_of_any_profile_or_add_on() {
 }
 
 #[test]
-fn a_node_that_does_nothing_fails_in_each_profile_of_version_0_2() {
+fn a_node_that_does_nothing_fails_in_each_profile() {
     let folder = tempfile::tempdir().unwrap();
     let pk = "d04ab232742bb4ab3a1368bd4615e4e6d0224ab71a016baf8520a332c9778737";
     let script = [
@@ -149,62 +149,38 @@ fn a_node_that_does_nothing_fails_in_each_profile_of_version_0_2() {
         reply("", UNSUPPORTED),
     ];
     let port = claiming_all(folder.path(), &script.concat());
-    let [vectors, transcripts] = few_cases(folder.path());
+    let vectors = few_cases(folder.path());
     // The networks, and the other dialogues of a member, would take minutes.
     for (profile, flags) in [
         ("sensor", "--seed=0"),
         ("client", "--no-soak"),
         ("member", "--only=basics-"),
     ] {
-        let run = Run::new(&port, profile, &[&vectors, &transcripts, flags]);
+        let run = Run::new(&port, profile, &[&vectors, flags]);
         assert_eq!(run.results()["verdict"], "red", "{profile}");
         let mut passed = run.cases_with("PASS");
-        // That case only forbids something.
-        passed.retain(|case| case != "basics-leaf-forwards-nothing");
+        passed.retain(|case| !PROHIBITIONS.contains(&case.as_str()));
         assert_eq!(passed, [""; 0], "{profile}");
     }
 }
 
 #[test]
-fn an_add_on_that_no_case_has_tried_makes_a_run_incomplete() {
-    let folder = tempfile::tempdir().unwrap();
-    let [vectors, transcripts] = few_cases(folder.path());
-    let profile = format!(
-        "codec+{}",
-        Vec::from_iter(ADD_ONS.split_whitespace()).join("+")
-    );
-    let run = Run::new(&reference(), &profile, &[&vectors, &transcripts]);
-    for name in ADD_ONS.split_whitespace() {
-        run.assert_incomplete(&format!("no case has tried what `{name}` does"));
-    }
-    let functions_alone = Run::new(&reference(), "codec+hardening", &[]);
-    functions_alone.assert_incomplete("no case has tried what `hardening` does");
-}
-
-#[test]
 fn known_failures_left_out_cases_and_missing_claims_each_make_a_run_incomplete() {
     let folder = tempfile::tempdir().unwrap();
-    let [vectors, transcripts] = few_cases(folder.path());
-    let run = |port: &str, flags: &[&str]| {
-        Run::new(
-            port,
-            "codec",
-            &[&[vectors.as_str(), &transcripts], flags].concat(),
-        )
-    };
-    let whole = Run::new(&reference(), "codec", &[]);
+    let run = |port: &str, flags: &[&str]| Run::new(port, "stream", flags);
+    let whole = Run::new(&reference(), "stream", &[]);
     assert_eq!(
         (whole.code, &whole.results()["verdict"]),
         (Some(0), &json!("green"))
     );
 
-    let part = run(&reference(), &["--only=keys:1", "--require-green"]);
+    let part = run(&reference(), &["--only=stream:1", "--require-green"]);
     part.assert_incomplete("cases left out by --only");
     assert_eq!(part.code, Some(1));
 
-    let unclaimed = run(&edited(r#"s/"codec","leaf","relay","full",//"#), &[]);
-    unclaimed.assert_incomplete("does not claim `codec`");
-    assert_eq!(unclaimed.code, Some(0));
+    let unclaimed = run(&edited(r#"s/"stream",//"#), &[]);
+    unclaimed.assert_incomplete("does not claim `stream`");
+    assert_eq!(unclaimed.code, Some(1));
 
     let idle = claiming_all(folder.path(), &reply("", UNSUPPORTED));
     let known = folder.path().join("known.txt");
@@ -230,69 +206,36 @@ fn known_failures_left_out_cases_and_missing_claims_each_make_a_run_incomplete()
 
 #[test]
 fn an_incomplete_run_succeeds_only_if_it_was_narrowed() {
-    let port = edited(r#"s/"codec","leaf","relay","full",//"#);
+    let port = edited(r#"s/"stream",//"#);
     for (flag, code) in [
         ("--seed=0", 1),
         ("--fail-fast", 1),
         ("--no-soak", 0),
-        ("--only=keys:1", 0),
+        ("--only=stream:1", 0),
         ("--known=/dev/null", 0),
     ] {
-        let run = Run::new(&port, "codec", &[flag]);
-        run.assert_incomplete("does not claim `codec`");
+        let run = Run::new(&port, "stream", &[flag]);
+        run.assert_incomplete("does not claim `stream`");
         assert_eq!(run.code, Some(code), "{flag}");
     }
 }
 
 #[test]
-fn a_port_may_decline_a_capacity_but_not_the_open_network() {
+fn a_member_may_decline_a_capacity_but_no_other_node() {
     let port = edited(r#"s/"pk":"[0-9a-f]*","id"/"unsupported":"no such node","id"/"#);
-    for (case, applies) in [
-        ("recipients-turn-over.node", false),
-        ("kept-for-somebody-away.node", true),
-    ] {
-        let run = Run::new(&port, "full+open+custody+ring", &["--only", case]);
-        assert!(
-            run.cases_with("UNSUPPORTED").contains(&case.to_owned()),
-            "{}",
-            run.said
-        );
-        assert_eq!(
-            run.said.contains("cases that apply but are unsupported"),
-            applies,
-            "{}",
-            run.said
-        );
-    }
+    let (run, outcome) = one_dialogue(&port, "accounts-copies-without-room-count");
+    assert_eq!(outcome["status"], "UNSUPPORTED", "{}", run.said);
+    assert!(!run.said.contains("cases that apply"), "{}", run.said);
+    let (run, outcome) = one_dialogue(&port, "accounts-turns-go-by-bytes");
+    assert_eq!(outcome["status"], "FAIL", "{}", run.said);
 }
 
 #[test]
-fn version_0_2_takes_any_refusal_and_has_no_add_ons() {
+fn any_drop_number_counts_as_a_refusal() {
     let port = edited(r#"s/"drop":[0-9]+/"drop":1/"#);
-    let run = Run::new(&port, "client@0.2", &["--only", "oneshot:"]);
+    let run = Run::new(&port, "client@0.3", &["--only", "oneshot:"]);
     assert_eq!(run.code, Some(0), "{}", run.said);
     assert!(run.cases_with("PASS").len() > 50);
-    for wrong in ["client+stream", "client@0.1", "leaf@0.2"] {
-        assert_eq!(Run::new(&port, wrong, &[]).code, Some(2), "{wrong}");
-    }
-}
-
-#[test]
-fn a_port_gets_the_dialogues_of_the_version_that_it_claims() {
-    let only = ["--only=malformed-ack"];
-    let older = edited(r#"s/"spec":"0.3"/"spec":"0.2"/"#);
-    for (port, asked, ran, count) in [
-        (&reference(), "client", "client@0.3", 1),
-        (&reference(), "client@0.2", "client@0.2", 0),
-        (&older, "client", "client@0.2", 0),
-    ] {
-        let run = Run::new(port, asked, &only);
-        assert_eq!(run.results()["profile"], ran);
-        assert_eq!(run.cases_with("PASS").len(), count, "{}", run.said);
-    }
-    let run = Run::new(&older, "client@0.3", &only);
-    assert_eq!(run.cases_with("PASS").len(), 1, "{}", run.said);
-    run.assert_incomplete("the port does not claim version 0.3");
 }
 
 #[test]
@@ -318,8 +261,8 @@ fn a_node_that_makes_no_link_is_red() {
 /// Runs one dialogue of the profile `member`. Returns the run and that case's outcome.
 fn one_dialogue(port: &str, name: &str) -> (Run, Value) {
     let folder = tempfile::tempdir().unwrap();
-    let [vectors, transcripts] = few_cases(folder.path());
-    let run = Run::new(port, "member", &[&vectors, &transcripts, "--only", name]);
+    let vectors = few_cases(folder.path());
+    let run = Run::new(port, "member", &[&vectors, "--only", name]);
     let results = run.results();
     let mut cases = results["cases"].as_array().unwrap().iter();
     let outcome = cases.find(|case| case["case"] == name).unwrap().clone();
@@ -365,44 +308,15 @@ fn the_weights_are_judged_with_any_share_that_can_show_them() {
 }
 
 #[test]
-fn a_leaf_is_not_green_for_add_ons_whose_cases_need_a_full_node() {
+fn missing_vectors_make_a_run_incomplete() {
     let folder = tempfile::tempdir().unwrap();
-    let [vectors, transcripts] = few_cases(folder.path());
-    let port = claiming_all(folder.path(), &reply("", UNSUPPORTED));
-    let profile = "leaf+hybrid-node+flow-node+ports-node";
-    let run = Run::new(&port, profile, &[&vectors, &transcripts]);
-    for name in profile.split('+').skip(1) {
-        let reason = format!("no case has tried what `{name}` does");
-        assert!(run.said.contains(&reason), "{}", run.said);
-    }
-}
+    let vectors = few_cases(folder.path());
+    let lacking = Run::new(&reference(), "traversal", &[&vectors]);
+    lacking.assert_incomplete("missing cases of traversal.json");
+    assert_eq!(lacking.code, Some(0));
 
-#[test]
-fn a_sensor_that_can_only_be_hardened_is_green() {
-    // Any other `reset` becomes a request that no port knows.
-    let port = misled(r#"/"hardened":true/!s/"do":"reset"/"do":"unknown"/"#);
-    let run = Run::new(&port, "sensor", &[]);
-    assert_eq!(run.code, Some(0), "{}", run.said);
-    let frozen = Run::new(&port, "leaf+hardening", &["--only=one-handshake-of-a-leaf"]);
-    assert_eq!(frozen.results()["verdict"], "red", "{}", frozen.said);
-}
-
-#[test]
-fn missing_vectors_or_transcripts_make_a_run_incomplete() {
-    let folder = tempfile::tempdir().unwrap();
-    let [vectors, transcripts] = few_cases(folder.path());
-    let few_vectors = Run::new(&reference(), "codec", &[&vectors, &transcripts]);
-    few_vectors.assert_incomplete("missing cases of content.json, ");
-    assert_eq!(few_vectors.code, Some(0));
-
-    let idle = claiming_all(folder.path(), &reply("", UNSUPPORTED));
-    let no_transcripts = Run::new(&idle, "leaf", &[&transcripts, "--no-soak", "--show=0"]);
-    let reasons = no_transcripts.results()["reasons"].to_string();
-    assert!(reasons.contains(".node.json and "), "{reasons}");
-
-    // The profile `codec` has no transcript.
-    let whole = Run::new(&reference(), "codec", &[&transcripts]);
-    assert_eq!(whole.code, Some(0), "{}", whole.said);
+    let whole = Run::new(&reference(), "stream", &[&vectors]);
+    assert_eq!(whole.results()["verdict"], "green", "{}", whole.said);
 }
 
 #[test]

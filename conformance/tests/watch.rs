@@ -13,14 +13,14 @@ fn a_save_runs_the_cases_again_and_tells_what_changed() {
         format!(
             "while read -r line; do\n id=${{line##*\\\"id\\\":}}; id=${{id%%[!0-9]*}}\n case \"$line\" in\n \
              *hello*) echo \"{{\\\"id\\\":$id,\\\"name\\\":\\\"x\\\",\\\"version\\\":\\\"1\\\",\\\"language\\\":\\\"sh\\\",\
-             \\\"spec\\\":\\\"0.1\\\",\\\"profiles\\\":[]}}\";;\n *) echo \"{{\\\"id\\\":$id,{answer}}}\";;\n esac\ndone\n"
+             \\\"spec\\\":\\\"0.3\\\",\\\"profiles\\\":[]}}\";;\n *) echo \"{{\\\"id\\\":$id,{answer}}}\";;\n esac\ndone\n"
         )
     };
     std::fs::write(&port, script("\\\"unsupported\\\":\\\"no\\\"")).unwrap();
     let mut watch = Command::new(env!("CARGO_BIN_EXE_tom-conformance"))
         .args([
             "watch",
-            "--profile=codec",
+            "--profile=sensor",
             "--runs=2",
             "--only=keys:1",
             "--port",
@@ -34,7 +34,7 @@ fn a_save_runs_the_cases_again_and_tells_what_changed() {
     let lines = BufReader::new(watch.stdout.take().unwrap()).lines();
     let mut sums = lines
         .map(Result::unwrap)
-        .filter(|line| line.starts_with("codec@0.1: "));
+        .filter(|line| line.starts_with("sensor@0.3: "));
     let first = sums.next().unwrap();
     assert!(first.contains(" 0 fail,"), "{first}");
     // The first run has read the file. That must not start the second.

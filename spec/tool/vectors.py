@@ -10,13 +10,12 @@ def cases(layout):
     structs = {s.suite: s.name for s in layout.structs.values() if s.suite} | {"openDatagram": "datagram"}
     for path in sorted((ROOT / "conformance/vectors").glob("*.json")):
         for group in json.loads(path.read_text())["testGroups"]:
-            encode = group["what"] == "encode"
             for test in group["tests"]:
-                what = test["ask"]["as"] if encode else group["what"]
-                if group["type"] != "inspect" or structs.get(what) not in ("envelope", "content", "seal_payload", "resp_payload", "datagram"):
+                what = group["what"]
+                if structs.get(what) not in ("envelope", "content", "seal_payload", "resp_payload", "datagram"):
                     continue
-                data = test["expect"]["is"]["bytes"] if encode else test["ask"]["bytes"]
-                fields = test["ask"]["fields"] if encode else test["expect"].get("is")
+                data = test["ask"]["bytes"]
+                fields = test["expect"].get("is")
                 if fields is not None:
                     fields = {k: v for k, v in fields.items() if k not in layout.structs[structs[what]].computed}
                 yield f"{path.stem}:{test['tcId']}", structs[what], bytes.fromhex(data), fields

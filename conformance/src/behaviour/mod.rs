@@ -6,17 +6,13 @@
 //! | `dialogue` | that node and a few scripted peers |
 //! | `network` | that node among real ones, in the simulator |
 
-/// A table of cases: each function, with the rules that it checks. Newer ones name their version.
+/// A table of cases: each function, with the rules that it checks.
 /// `spec/tested.py` reads these tables too.
 macro_rules! cases {
-    ($area:literal, $needs:literal; $($table:tt)+) => {
-        cases! { $area, $needs, since V0_2; $($table)+ }
-    };
-    ($area:literal, $needs:literal, since $since:ident; $($script:ident: $rules:literal,)+) => {
+    ($area:literal, $profiles:literal; $($script:ident: $rules:literal,)+) => {
         &[$($crate::behaviour::Case {
             area: $area,
-            needs: $needs,
-            since: $crate::profile::Version::$since,
+            profiles: $profiles,
             function: stringify!($script),
             rules: $rules,
             script: $script,
@@ -36,7 +32,7 @@ use crate::book;
 use crate::judge::{Diff, Status};
 use crate::output::remark;
 use crate::process::Process;
-use crate::profile::{Asked, Version};
+use crate::profile::Profile;
 use crate::run::{Outcome, Support, Tally, now};
 use dialogue::Dialogue;
 use network::Network;
@@ -60,10 +56,8 @@ trait Setting: Sized + 'static {
 
 struct Case<S> {
     area: &'static str,
-    /// The profiles that it belongs to, separated by spaces. One of version 0.1 may have add-ons.
-    needs: &'static str,
-    /// A port that claims an older version does not get it.
-    since: Version,
+    /// The profiles that it belongs to, separated by spaces.
+    profiles: &'static str,
     function: &'static str,
     rules: &'static str,
     script: fn(&mut S) -> Result<()>,
@@ -74,14 +68,9 @@ impl<S> Case<S> {
         format!("{}-{}", self.area, self.function.replace('_', "-"))
     }
 
-    /// What it needs of a port, if it is among the cases that are asked for.
-    fn needs_within(&self, tally: &Tally<'_>) -> Option<Asked> {
-        if self.since > tally.version() {
-            return None;
-        }
-        let all = self.needs.split_whitespace();
-        all.map(|it| it.parse().expect("each case names profiles"))
-            .find(|needs| tally.asked.includes(needs))
+    fn belongs_to(&self, profile: Profile) -> bool {
+        let mut names = self.profiles.split_whitespace();
+        names.any(|name| name == profile.name())
     }
 
     fn rules(&self) -> Vec<String> {
@@ -98,7 +87,7 @@ struct Violation {
     scope: Scope,
 }
 
-/// Whom an expectation binds in version 0.2. In version 0.1, it binds every node.
+/// Whom an expectation binds.
 #[derive(Clone, Copy, Debug)]
 enum Scope {
     EveryNode,
@@ -128,7 +117,7 @@ impl Violation {
 
 /// Lets a case go on after a check that a node with other tuning may miss.
 trait OrNote<T> {
-    /// In version 0.2, notes such a miss instead of returning it. The rest of the case then has to hold for any tuning.
+    /// Notes such a miss instead of returning it. The rest of the case then has to hold for any tuning.
     /// Where it cannot, the miss is returned, which leaves the run incomplete.
     fn or_note(self, node: &mut Node) -> Result<T>;
 }
@@ -136,17 +125,17 @@ trait OrNote<T> {
 impl<T: Default> OrNote<T> for Result<T> {
     fn or_note(self, node: &mut Node) -> Self {
         self.or_else(|error| {
-            let miss = tuning_miss(&error, node).cloned().ok_or(error)?;
+            let miss = tuning_miss(&error).cloned().ok_or(error)?;
             node.note_miss(miss);
             Ok(T::default())
         })
     }
 }
 
-/// The violation behind an error, if the node's version allows it as other tuning.
-fn tuning_miss<'a>(error: &'a anyhow::Error, node: &Node) -> Option<&'a Violation> {
+/// The violation behind an error, if other tuning explains it.
+fn tuning_miss(error: &anyhow::Error) -> Option<&Violation> {
     let violation = error.downcast_ref::<Violation>()?;
-    (node.v2().is_some() && violation.is_tuning()).then_some(violation)
+    violation.is_tuning().then_some(violation)
 }
 
 fn check(rule: &'static str, holds: bool, expected: &str) -> Result<()> {
@@ -206,9 +195,9 @@ pub(crate) fn run_long_cases(tally: &mut Tally<'_>, seed: u64) {
     run(all::<Network>(), tally, seed);
 }
 
-pub(crate) fn count_long_cases(tally: &Tally<'_>) -> usize {
-    let floods = floods().filter_map(|case| case.needs_within(tally));
-    let networks = all::<Network>().filter_map(|case| case.needs_within(tally));
+pub(crate) fn count_long_cases(profile: Profile) -> usize {
+    let floods = floods().filter(|case| case.belongs_to(profile));
+    let networks = all::<Network>().filter(|case| case.belongs_to(profile));
     floods.count() + networks.count()
 }
 
@@ -217,13 +206,10 @@ fn run<S: Setting>(
     tally: &mut Tally<'_>,
     seed: u64,
 ) {
-    let (plan, asked) = (tally.plan, tally.asked);
+    let plan = tally.plan;
     let mut process = None;
-    for case in cases {
+    for case in cases.filter(|it| it.belongs_to(plan.profile)) {
         let name = case.name();
-        let Some(needs) = case.needs_within(tally) else {
-            continue;
-        };
         let area = format!("behaviour, {}", case.area);
         if !tally.admits(plan.names(&name) || plan.names_area(&area)) {
             continue;
@@ -238,19 +224,17 @@ fn run<S: Setting>(
             diff: None,
         };
         let begun = now();
-        // A port would ignore the switches that it does not know.
-        let is_claimed = tally.port.unclaimed(&needs).is_empty();
-        if is_claimed {
-            let started = process
-                .take()
-                .map_or_else(|| Process::start_for(plan, asked), Ok);
+        let mut support = Support::Expected;
+        if tally.is_claimed() {
+            // A case that was played is unsupported only for its capacities.
+            support = Support::Optional;
+            let started = process.take().map_or_else(|| plan.start(), Ok);
             match started {
                 Ok(started) => process = play(case, started, seed, &mut outcome, tally),
                 Err(fault) => judge(&fault.into(), "", &mut outcome),
             }
         }
-        // A case that was played is unsupported only for its capacities.
-        let status = tally.add(outcome, Support::of(false, is_claimed), &needs.names());
+        let status = tally.add(outcome, support);
         let took = begun.elapsed().as_secs();
         if took > 0 {
             remark!("{name}: {}, {took} s", status.word());
@@ -267,10 +251,10 @@ fn play<S: Setting>(
     tally: &mut Tally<'_>,
 ) -> Option<Process> {
     let label = format!("{seed:x} {}", case.function);
-    let mut setting = S::around(Node::new(process, &label));
+    let mut setting = S::around(Node::new(process, tally.plan.profile, &label));
     let result = (case.script)(&mut setting);
     let mut node = setting.into_node();
-    if let Some(miss) = result.as_ref().err().and_then(|it| tuning_miss(it, &node)) {
+    if let Some(miss) = result.as_ref().err().and_then(tuning_miss) {
         tally.leave_unfinished(&outcome.case, miss.rule);
     }
     match result.or_note(&mut node) {
@@ -303,4 +287,18 @@ fn judge(error: &anyhow::Error, timeline: &str, outcome: &mut Outcome) {
     } else {
         Diff::new("the port", "an answer", format!("{error:#}{timeline}"))
     });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_case_names_only_profiles_with_a_node() {
+        let dialogues = all::<Dialogue>().map(|case| case.profiles);
+        let networks = all::<Network>().map(|case| case.profiles);
+        for name in dialogues.chain(networks).flat_map(str::split_whitespace) {
+            assert!(name.parse().is_ok_and(Profile::has_node), "{name}");
+        }
+    }
 }

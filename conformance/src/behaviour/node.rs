@@ -1,6 +1,6 @@
-//! The port's node. This is its clock, its entropy, its disk and its application; the setting runs its links.
+//! The port's node. This is its clock, its disk and its application; the setting runs its links.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use anyhow::{Result, ensure};
 use rand_chacha::ChaCha8Rng;
@@ -10,8 +10,7 @@ use super::{SECOND, Violation, check, require};
 use crate::cases::request;
 use crate::craft::{Draw, Peer, hex, input, seeded, unhex, with};
 use crate::process::Process;
-use crate::profile::{Profile, ProfileV2};
-use crate::run::sets_limits;
+use crate::profile::Profile;
 
 /// The simulator's wall time at its start.
 const DAWN: u64 = tom_sim::net::clock::DAWN_MS / SECOND;
@@ -19,15 +18,6 @@ const DAWN: u64 = tom_sim::net::clock::DAWN_MS / SECOND;
 const MAX_STEPS_AT_ONCE: u32 = 10_000;
 const MAX_STEPS: u32 = 1_000_000;
 const TIMELINE_LINES: usize = 40;
-/// The name of each list, the bytes of a value, and how many a step gets at least.
-const ENTROPY: [(&str, usize, usize); 6] = [
-    ("e", 32, 16),
-    ("sid", 4, 8),
-    ("id", 16, 8),
-    ("nonce", 4, 8),
-    ("find", 4, 32),
-    ("prekey", 32, 2),
-];
 
 /// The port cannot set a capacity, which no profile requires.
 #[derive(Debug, thiserror::Error)]
@@ -43,6 +33,7 @@ pub(super) struct Miss {
 
 pub(super) struct Node {
     pub(super) process: Process,
+    pub(super) profile: Profile,
     pub(super) rng: ChaCha8Rng,
     pub(super) identity: Peer,
     pub(super) now: u64,
@@ -56,17 +47,16 @@ pub(super) struct Node {
     outputs: Vec<Value>,
     pub(super) misses: Vec<Miss>,
     reset: Value,
-    entropy: BTreeMap<&'static str, Vec<String>>,
-    unsettled: usize,
     requests: u64,
     steps: u32,
     timeline: VecDeque<String>,
 }
 
 impl Node {
-    pub(super) fn new(process: Process, label: &str) -> Self {
+    pub(super) fn new(process: Process, profile: Profile, label: &str) -> Self {
         Self {
             process,
+            profile,
             rng: seeded(label, 0),
             identity: Peer::default(),
             now: 0,
@@ -77,25 +67,9 @@ impl Node {
             outputs: Vec::new(),
             misses: Vec::new(),
             reset: Value::Null,
-            entropy: BTreeMap::new(),
-            unsettled: 0,
             requests: 0,
             steps: 0,
             timeline: VecDeque::new(),
-        }
-    }
-
-    /// Its profile, in a run of version 0.2.
-    pub(super) fn v2(&self) -> Option<ProfileV2> {
-        self.process.v2()
-    }
-
-    /// What the reference's tuning gives, or in version 0.2 what its bounds allow.
-    pub(super) fn tuned<T>(&self, reference: T, bound: T) -> T {
-        if self.v2().is_some() {
-            bound
-        } else {
-            reference
         }
     }
 
@@ -103,15 +77,19 @@ impl Node {
         (DAWN + self.now / SECOND) as u32
     }
 
-    pub(super) fn start(&mut self, profile: Profile, config: Value) -> Result<()> {
+    /// Only a member gets `config`.
+    pub(super) fn start(&mut self, config: Value) -> Result<()> {
         self.identity = self.rng.peer()?;
-        self.reset = input::reset(profile, &self.identity.seed);
-        self.reset["config"] = with(self.reset["config"].take(), config);
+        self.reset = input::reset(self.profile, &self.identity.seed, &config);
         self.ask_at_start("reset", self.reset.clone())?;
         self.feed(input::tick()).map(drop)
     }
 
+    /// What the node has on its disk. Only a member has one.
     pub(super) fn snapshot(&mut self) -> Result<Value> {
+        if self.profile != Profile::Member {
+            return Ok(Value::Null);
+        }
         Ok(self.ask("snapshot", &Value::Null)?["blob"].take())
     }
 
@@ -119,10 +97,9 @@ impl Node {
         self.note("the node restarts");
         self.for_links.clear();
         self.ask_at_start("reset", self.reset.clone())?;
-        // The reply does not say what was drawn.
-        let fields = json!({ "blob": blob, "entropy": self.entropy() });
-        self.entropy.clear();
-        self.ask_at_start("restore", fields)?;
+        if self.profile == Profile::Member {
+            self.ask_at_start("restore", json!({ "blob": blob }))?;
+        }
         self.feed(input::tick()).map(drop)
     }
 
@@ -135,31 +112,13 @@ impl Node {
 
     fn ask(&mut self, what: &str, fields: &Value) -> Result<Value> {
         let reply = self.process.ask(&request(what, fields))?;
-        if sets_limits(&fields["config"]) && !reply["unsupported"].is_null() {
+        let limits = fields["config"]["limits"].as_object();
+        if limits.is_some_and(|it| !it.is_empty()) && !reply["unsupported"].is_null() {
             return Err(Unsupported(reply["unsupported"].clone()).into());
         }
-        let ends = ["unsupported", "error", "starved"];
+        let ends = ["unsupported", "error"];
         ensure!(ends.iter().all(|end| reply[end].is_null()), "{reply}");
         Ok(reply)
-    }
-
-    fn entropy(&mut self) -> Value {
-        for (name, len, least) in ENTROPY {
-            let more = match name {
-                // One step may seal every message again, or send many frames of a stream.
-                "e" => 2 * self.unsettled,
-                "id" if self.reset["config"]["ports"] == true => 64,
-                _ => 0,
-            };
-            let count = least + more;
-            let list = self.entropy.entry(name).or_default();
-            list.resize_with(count, || self.rng.hex(len));
-        }
-        // Only a port of version 0.1 gets it, and copying it would be most of a step's work.
-        match self.v2() {
-            Some(_) => Value::Null,
-            None => json!(self.entropy),
-        }
     }
 
     /// Feeds an input and all its feedback. Returns the reply to the input itself.
@@ -179,10 +138,10 @@ impl Node {
 
     fn step(&mut self, input: &Value, feedback: &mut VecDeque<Value>) -> Result<Value> {
         self.steps += 1;
-        let mut fields = json!({ "now": self.now, "in": input });
-        fields["entropy"] = self.entropy();
-        let reply = self.ask("step", &fields)?;
-        self.entropy.retain(|name, _| reply["drew"][name].is_null());
+        if !input::is_for(self.profile, input) {
+            return Ok(json!({ "verdict": "accepted" }));
+        }
+        let reply = self.ask("step", &json!({ "now": self.now, "in": input }))?;
         self.wake = reply["wake"].as_u64();
         for output in reply["out"].as_array().into_iter().flatten() {
             feedback.extend(self.feedback(output));
@@ -192,17 +151,10 @@ impl Node {
     }
 
     fn feedback(&self, output: &Value) -> Option<Value> {
-        Some(match output["is"].as_str()? {
-            "transmit" => {
-                json!({ "is": "sent", "link": output["link"], "ticket": output["ticket"], "ok": true })
-            }
-            "persist" => with(
-                output.clone(),
-                json!({ "is": "persisted", "ok": self.disk_works }),
-            ),
-            "deliver" if self.confirms => input::confirm(&output["from"], &output["message"]),
-            _ => return None,
-        })
+        if output["is"] == "deliver" && self.confirms {
+            return Some(input::confirm(&output["from"], &output["message"]));
+        }
+        input::done(output, self.disk_works)
     }
 
     fn record(&mut self, output: Value) {
@@ -217,7 +169,6 @@ impl Node {
                 "the node reports message {} as {}",
                 output["message"], output["state"]
             ));
-            self.unsettled = self.unsettled.saturating_sub(1);
         }
         self.outputs.push(output);
     }
@@ -231,7 +182,6 @@ impl Node {
     ) -> Result<Option<Value>> {
         let reply = self.feed(with(input::send(to, payload, None), options))?;
         let is_accepted = reply["verdict"] == "accepted";
-        self.unsettled += usize::from(is_accepted);
         Ok(is_accepted.then(|| reply["message"].clone()))
     }
 

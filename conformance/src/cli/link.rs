@@ -14,7 +14,7 @@ use crate::device::{self, Inviter, Options, Target, Verdict};
 use crate::judge::{Diff, Status};
 use crate::output::remark;
 use crate::process::Group;
-use crate::profile::ProfileV2;
+use crate::profile::Profile;
 use crate::run::{Outcome, Support, Tally};
 
 const ADDRESS_LEN: usize = 63;
@@ -45,7 +45,7 @@ impl NodeOptions {
 /// Adds the cases of `device` to a run.
 pub(super) fn test(tally: &mut Tally<'_>, node: &RealNode) {
     let mut names = Vec::from_iter(device::cited().into_iter().map(|(name, _)| name));
-    if tally.asked.v2() != Some(ProfileV2::Client) {
+    if tally.plan.profile != Profile::Client {
         names.retain(|name| !device::CLIENT_CASES.iter().any(|it| name.ends_with(it)));
     }
     names.retain(|name| tally.admits(tally.plan.names(name) || tally.plan.names_area(&area(name))));
@@ -89,7 +89,7 @@ fn add(tally: &mut Tally<'_>, name: &str, rules: &str, verdict: Verdict) {
         status: diff.as_ref().map_or(Status::Pass, |_| Status::Fail),
         diff,
     };
-    tally.add(outcome, Support::Required, &[]);
+    tally.add(outcome, Support::Required);
 }
 
 fn find(node: &RealNode, patience: Duration) -> Result<(Target, Option<Group>)> {

@@ -17,7 +17,6 @@ mod outcome;
 mod profile;
 mod progress;
 mod run;
-mod wander;
 mod watch;
 
 use std::path::PathBuf;
@@ -29,7 +28,7 @@ use clap::{Parser, Subcommand};
 use crate::cases::{self, File};
 use crate::files;
 use crate::output::remark;
-use crate::transcript::{self, Transcript};
+use crate::run::vectors;
 #[cfg(not(feature = "generators"))]
 use left_out as generate;
 
@@ -47,8 +46,6 @@ enum What {
     Run(run::Args),
     /// Run the cases again whenever a file of the port is saved
     Watch(watch::Args),
-    /// Compare a port with the reference in random networks
-    Wander(wander::Args),
     /// Test a running node over its Noise link
     Device(device::Args),
     /// Show a case and the rules it cites, or one rule
@@ -57,22 +54,19 @@ enum What {
     Diff(diff::Args),
     /// Write a skeleton for a port in another language
     NewPort(new_port::Args),
-    /// Check or write the generated vectors, and check the frozen transcripts
+    /// Check or write the generated vectors
     Generate(generate::Args),
 }
 
-/// Vectors and transcripts, each with its file.
-type Loaded = (Vec<(PathBuf, File)>, Vec<(PathBuf, Transcript)>);
+/// Files of vectors, each with its name.
+type Loaded = Vec<(String, File)>;
 
-/// The directories of the cases. By default they are next to the source of this crate.
+/// The directory of the vectors. By default it is next to the source of this crate.
 #[derive(Debug, Default, clap::Args)]
 struct Sources {
     /// Where the vectors are
     #[arg(long, value_name = "DIR")]
     vectors: Option<PathBuf>,
-    /// Where the transcripts are
-    #[arg(long, value_name = "DIR")]
-    transcripts: Option<PathBuf>,
 }
 
 fn or_home(given: Option<&PathBuf>, default: &str) -> PathBuf {
@@ -80,43 +74,34 @@ fn or_home(given: Option<&PathBuf>, default: &str) -> PathBuf {
 }
 
 impl Sources {
-    const fn are_default(&self) -> bool {
-        self.vectors.is_none() && self.transcripts.is_none()
+    fn directory(&self) -> PathBuf {
+        or_home(self.vectors.as_ref(), "vectors")
     }
 
-    fn directories(&self) -> (PathBuf, PathBuf) {
-        let vectors = or_home(self.vectors.as_ref(), "vectors");
-        (vectors, or_home(self.transcripts.as_ref(), "transcripts"))
-    }
-
-    fn vectors(&self) -> Result<Vec<(PathBuf, File)>> {
-        let (directory, _) = self.directories();
-        let mut files = Vec::new();
+    fn files(&self) -> Result<Loaded> {
+        let directory = self.directory();
+        let mut loaded = Vec::new();
         for path in cases::files(&directory)? {
-            files.push((path.clone(), cases::read(&path)?));
+            loaded.push((files::stem(&path), cases::read(&path)?));
         }
-        anyhow::ensure!(!files.is_empty(), "{}: no vectors", directory.display());
-        Ok(files)
+        anyhow::ensure!(!loaded.is_empty(), "{}: no vectors", directory.display());
+        Ok(loaded)
     }
 
+    /// The files, and the book's vectors for invites.
     fn load(&self) -> Result<Loaded> {
-        let files = self.vectors()?;
-        let (_, directory) = self.directories();
-        let mut transcripts = Vec::new();
-        for path in cases::files(&directory)? {
-            transcripts.push((path.clone(), transcript::read(&path)?));
-        }
-        Ok((files, transcripts))
+        let mut loaded = self.files()?;
+        loaded.push((vectors::INVITES.to_owned(), vectors::invites()?));
+        Ok(loaded)
     }
 }
 
 /// Runs the command line of this process.
 #[must_use]
-pub fn main() -> ExitCode {
+pub(crate) fn main() -> ExitCode {
     let done = match Cli::parse().what {
         What::Run(args) => run::run(&args),
         What::Watch(args) => watch::run(&args),
-        What::Wander(args) => wander::run(&args),
         What::Device(args) => device::run(&args),
         What::Explain(args) => explain::run(&args),
         What::Diff(args) => diff::run(&args),

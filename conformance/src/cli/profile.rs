@@ -3,24 +3,33 @@
 use std::time::Duration;
 
 use crate::process::{Fault, Process};
-use crate::profile::Asked;
+use crate::profile::Profile;
 use crate::run::Hello;
+
+const REMEDY: &str = "put what it does, such as \"client\", into `profiles` of its reply to `hello`, \
+    or choose with --profile";
+
+/// With the alias, clap reads one value and not one for each profile.
+type Profiles = Vec<Profile>;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct ProfileOption {
-    /// Run only this profile, instead of each that the port claims: `sensor`, `client` or `member`, in the version
-    /// that the port claims or as in `client@0.2`, or one of version 0.1, as in `relay+stream`
-    #[arg(long)]
-    profile: Option<Asked>,
+    /// Run only these profiles and add-ons, instead of all that the port claims: `client`, `sensor+stream`
+    #[arg(long, value_parser = Profile::list)]
+    profile: Option<Profiles>,
 }
 
 impl ProfileOption {
     /// The profiles to run. There is at least one.
-    pub(super) fn asked_of(&self, port: &str, patience: Duration) -> Result<Vec<Asked>, Fault> {
-        if let Some(profile) = &self.profile {
-            return Ok(vec![profile.clone()]);
+    pub(super) fn asked_of(&self, port: &str, patience: Duration) -> Result<Profiles, Fault> {
+        if let Some(profiles) = &self.profile {
+            return Ok(profiles.clone());
         }
         let hello = Hello::of(&mut Process::start(port, patience)?)?;
-        Asked::claimed(&hello.profiles).map_err(Fault::Claim)
+        let refusal = |claim: &str| Fault::Claim(format!("{claim}: {REMEDY}"));
+        if hello.profiles.is_empty() {
+            return Err(refusal("no profile"));
+        }
+        Profile::named(hello.profiles.iter().map(String::as_str)).map_err(|it| refusal(&it))
     }
 }

@@ -6,16 +6,17 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 
+use super::Loaded;
 use super::link::NodeOptions;
 use super::missing::missing_cases;
-use super::outcome::{Scope, failures, load, play};
+use super::outcome::{Scope, play};
 use super::profile::ProfileOption;
 use crate::files;
 use crate::output::{remark, say, to_stdout};
 use crate::process::Fault;
-use crate::profile::Asked;
+use crate::profile::Profile;
 use crate::report::{self, Grade, Verdict};
-use crate::run::{Plan, Results};
+use crate::run::{Plan, Results, vectors};
 
 type Render = fn(&Results) -> String;
 
@@ -80,7 +81,9 @@ fn known(path: Option<&Path>) -> Result<BTreeSet<String>> {
 pub(super) fn run(args: &Args) -> Result<u8> {
     if let Some(out) = &args.out {
         remove_reports(out)?;
-        Asked::profile_names().try_for_each(|name| remove_reports(&out.join(name)))?;
+        for profile in Profile::ALL {
+            remove_reports(&out.join(profile.name()))?;
+        }
     }
     match run_profiles(args) {
         Ok(succeeds) => Ok(u8::from(!succeeds)),
@@ -97,27 +100,34 @@ fn run_profiles(args: &Args) -> Result<bool> {
     let patience = args.patience;
     let known = known(args.known.as_deref())?;
     let profiles = args.profile.asked_of(&args.port, patience)?;
+    let loaded = args.sources.load()?;
     let mut all_succeed = true;
     let mut any_matches = false;
-    for asked in &profiles {
+    for &profile in &profiles {
         let plan = Plan {
             port: &args.port,
-            profile: asked.wanted(),
+            profile,
             patience,
             known: known.clone(),
             first: args.fail_fast,
             only: args.only.as_deref(),
         };
-        let results = run_profile(args, &plan, asked)?;
+        let results = run_profile(args, &plan, &loaded)?;
+        let has_match = !has_case(&results, "left-out:no-match");
+        // Among several profiles, those in which `--only` selects nothing would bury the others.
+        if has_match || profiles.len() == 1 {
+            to_stdout(report::failures(&results, args.show));
+            say!("{}", report::markdown(&results));
+        }
         match &args.out {
             Some(out) if profiles.len() > 1 => {
-                write_reports(&out.join(asked.profile_name()), &results)?;
+                write_reports(&out.join(profile.name()), &results)?;
             }
             Some(out) => write_reports(out, &results)?,
             None => {}
         }
         all_succeed &= succeeds(args, &results);
-        any_matches |= !has_case(&results, "left-out:no-match");
+        any_matches |= has_match;
         if args.fail_fast && !results.is_green() {
             break;
         }
@@ -126,23 +136,19 @@ fn run_profiles(args: &Args) -> Result<bool> {
     Ok(all_succeed)
 }
 
-/// Runs one profile, and prints its report.
-fn run_profile(args: &Args, plan: &Plan<'_>, asked: &Asked) -> Result<Results> {
-    let loaded = load(&args.sources, asked)?;
+fn run_profile(args: &Args, plan: &Plan<'_>, loaded: &Loaded) -> Result<Results> {
+    let vectors = vectors::of(plan.profile, loaded);
     let node = args.node.chosen();
     let scope = Scope {
-        asked,
         seed: args.seed,
         soaks: !args.no_soak,
         node: node.as_ref(),
     };
-    let mut results = play(plan, &scope, &loaded)?;
+    let mut results = play(plan, &scope, &vectors)?;
     // A selection is incomplete anyway, and loading all cases would take longer than running it.
-    if !args.sources.are_default() && !has_case(&results, "left-out:only") {
-        results.cases.extend(missing_cases(plan, asked, &loaded));
+    if args.sources.vectors.is_some() && !has_case(&results, "left-out:only") {
+        results.cases.extend(missing_cases(plan.profile, &vectors));
     }
-    to_stdout(failures(&results, &loaded, args.show));
-    say!("{}", report::markdown(&results));
     Ok(results)
 }
 

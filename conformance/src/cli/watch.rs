@@ -1,7 +1,6 @@
 //! `tom-conformance watch`: runs the cases again whenever a file of the port is saved.
 
 use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 use std::path::{Component, Path, PathBuf};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
@@ -10,14 +9,14 @@ use anyhow::{Context, Result};
 use notify::{Event, RecursiveMode, Watcher};
 
 use super::Loaded;
-use super::outcome::{Scope, failures, load, play};
+use super::outcome::{Scope, play};
 use super::profile::ProfileOption;
 use crate::judge::Status;
 use crate::output::{has_reader, say, to_stdout};
 use crate::process::Fault;
-use crate::profile::Asked;
-use crate::report::Verdict;
-use crate::run::{PATIENCE, Plan};
+use crate::profile::Profile;
+use crate::report::{Verdict, failures};
+use crate::run::{PATIENCE, Plan, vectors};
 
 /// How long to wait for more of the same save, which may touch several files.
 const SETTLES: Duration = Duration::from_millis(80);
@@ -63,47 +62,40 @@ fn is_source(folder: &Path, path: &Path) -> bool {
     })
 }
 
-/// What is kept of a profile between two runs.
+/// What is kept between two runs.
 struct Watched {
     loaded: Loaded,
-    failed: Option<usize>,
+    /// How many cases of each profile failed.
+    failed: BTreeMap<Profile, usize>,
 }
 
 /// Runs each profile, and returns whether nothing failed. A save may have changed what the port claims.
-fn run_profiles(args: &Args, all: &mut BTreeMap<String, Watched>) -> Result<bool> {
+fn run_profiles(args: &Args, watched: &mut Watched) -> Result<bool, Fault> {
     let mut all_pass = true;
-    for asked in args.profile.asked_of(&args.port, PATIENCE)? {
-        let watched = match all.entry(asked.to_string()) {
-            Entry::Occupied(entry) => entry.into_mut(),
-            Entry::Vacant(entry) => entry.insert(Watched {
-                loaded: load(&super::Sources::default(), &asked)?,
-                failed: None,
-            }),
-        };
-        let failed = run_profile(args, &asked, watched)?;
-        watched.failed = Some(failed);
+    for profile in args.profile.asked_of(&args.port, PATIENCE)? {
+        let failed = run_profile(args, profile, watched)?;
+        watched.failed.insert(profile, failed);
         all_pass &= failed == 0;
     }
     Ok(all_pass)
 }
 
 /// Runs the cases as `run --no-soak` does, prints a summary and returns the number of failures.
-fn run_profile(args: &Args, asked: &Asked, watched: &Watched) -> Result<usize, Fault> {
+fn run_profile(args: &Args, profile: Profile, watched: &Watched) -> Result<usize, Fault> {
     let plan = Plan {
         only: args.only.as_deref(),
-        ..Plan::new(&args.port, asked.wanted())
+        ..Plan::new(&args.port, profile)
     };
     let scope = Scope {
-        asked,
         seed: 0,
         soaks: false,
         node: None,
     };
-    let results = play(&plan, &scope, &watched.loaded)?;
-    to_stdout(failures(&results, &watched.loaded, args.show));
+    let results = play(&plan, &scope, &vectors::of(profile, &watched.loaded))?;
+    to_stdout(failures(&results, args.show));
     let failed = results.count(Status::Fail);
-    let change = match watched.failed {
-        Some(before) if before != failed => format!(" ({before} before)"),
+    let change = match watched.failed.get(&profile) {
+        Some(&before) if before != failed => format!(" ({before} before)"),
         Some(_) | None => String::new(),
     };
     let verdict = Verdict::of(&results);
@@ -149,14 +141,17 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     watcher
         .watch(&folder, RecursiveMode::Recursive)
         .with_context(|| folder.display().to_string())?;
-    let mut watched = BTreeMap::new();
+    let mut watched = Watched {
+        loaded: super::Sources::default().load()?,
+        failed: BTreeMap::new(),
+    };
     let mut passes = false;
     for number in 1.. {
         passes = match run_profiles(args, &mut watched) {
             Ok(passes) => passes,
             // The next save may mend the port.
-            Err(error) => {
-                say!("{}: {}", args.port, error.downcast::<Fault>()?);
+            Err(fault) => {
+                say!("{}: {fault}", args.port);
                 false
             }
         };

@@ -13,7 +13,7 @@ pub(crate) use drops::*;
 pub(crate) use layout::*;
 pub(crate) use peer::*;
 
-/// The monotonic time at which every story starts, in milliseconds.
+/// The monotonic time at which a soak test starts, in milliseconds.
 pub(crate) const START: u64 = 1_000;
 /// The wall time at that moment, in seconds.
 pub(crate) const UNIX: u32 = 1_800_000_000;
@@ -34,7 +34,7 @@ pub(crate) fn with(mut value: serde_json::Value, more: serde_json::Value) -> ser
     value
 }
 
-/// The wall time at a moment of a story.
+/// The wall time at a moment of a soak test.
 pub(crate) const fn unix_at(now: u64) -> u32 {
     UNIX + ((now - START) / 1_000) as u32
 }

@@ -2,18 +2,18 @@
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
-use tom_core::identity::{Keys, SoftKeys};
+use tom_core::crypto::noise::{PAYLOAD1_AT, write1};
+use tom_core::crypto::{Suite, TAG_LEN, Tom1, binding_sids, hybrid_agreement};
+use tom_core::identity::{Keys, PublicKey, SharedSecret, SoftKeys};
 use tom_port::Port;
 
-use super::{Draw, ack, cat, expiry, hex, nack, unhex, with};
+use super::{ack, cat, expiry, hex, nack, unhex, with};
 use crate::cases::request;
-use crate::transcript::Seat;
 
 /// The reference's whole reply to an `inspect` request.
 pub(crate) fn reply_to(what: &str, ask: &Value) -> Value {
     let ask = with(ask.clone(), json!({ "what": what }));
-    let Ok(reply) = Port::default().ask(&request("inspect", &ask));
-    reply
+    Port::default().reply(&request("inspect", &ask).into())
 }
 
 /// The reference's result for an `inspect` request that must succeed.
@@ -36,6 +36,36 @@ pub(crate) fn reference_of(envelope: &[u8]) -> Result<Vec<u8>> {
 pub(crate) fn commitment(expiry: u32, dst: &[u8], secret: &[u8]) -> Result<Vec<u8>> {
     let ask = json!({ "expiry": expiry, "dst": hex(dst), "secret": hex(secret) });
     unhex(&inspect("commit", &ask)?["commit"])
+}
+
+fn secret_of(value: &Value) -> Result<[u8; 32]> {
+    Ok(unhex(value)?.as_slice().try_into()?)
+}
+
+/// The request for a SEAL, changed to offer a session under its first binding id. Spec HRD-1.
+pub(crate) fn offering(mut ask: Value) -> Result<Value> {
+    // The sender derives them here, since the seed of a running device is unknown.
+    let keys = SoftKeys::from_seed(secret_of(&ask["seed"])?);
+    let to = PublicKey::from_bytes(secret_of(&ask["to"])?);
+    let to = to.ok().context("no key")?.to_x();
+    let mut agreed = keys.agree(&to).ok();
+    if let (Some(classical), Ok(pair_key)) = (&agreed, secret_of(&ask["pairKey"])) {
+        agreed = SharedSecret::new(hybrid_agreement::<Tom1>(&pair_key, classical.as_bytes())).ok();
+    }
+    let agreed = agreed.context("a weak key")?;
+    let (ephemeral, own) = (secret_of(&ask["ephemeral"])?, keys.public().to_x());
+    // The chaining key depends on neither the prologue nor the payload.
+    let mut message = [0; PAYLOAD1_AT + TAG_LEN];
+    let written = write1::<Tom1>(&mut message, &[], &ephemeral, &own, &agreed, &to);
+    let handshake = written.ok().context("a weak key")?.initiator;
+    ask["fields"]["sid"] = hex(&binding_sids::<Tom1>(handshake.ck(), 0)[0]).into();
+    Ok(ask)
+}
+
+/// The request for a RESP, changed to have the responder's first binding id.
+pub(crate) fn accepting(mut ask: Value) -> Result<Value> {
+    ask["fields"]["sid"] = inspect("bindingIds", &ask)?["responder"][0].take();
+    Ok(ask)
 }
 
 /// The usual header fields of a request for a SEAL or a DATA.
@@ -119,32 +149,6 @@ impl Peer {
         let is = inspect("open", &self.receiving(&seal))?;
         Sealed::new(seal, unhex(&is["ackSecret"])?, is["payload"].clone())
     }
-
-    /// This peer's RESP to a SEAL, and the session that it starts.
-    pub(crate) fn respond(
-        &self,
-        draw: &mut impl Draw,
-        seal: &Sealed,
-        longest: u32,
-    ) -> Result<(Vec<u8>, Session)> {
-        self.respond_with(draw, seal, json!({ "maxEnvelope": longest }))
-    }
-
-    /// Like `respond`. `changes` replace the usual fields of the RESP's payload.
-    pub(crate) fn respond_with(
-        &self,
-        draw: &mut impl Draw,
-        seal: &Sealed,
-        changes: Value,
-    ) -> Result<(Vec<u8>, Session)> {
-        let mut ask = self.receiving(&seal.bytes);
-        let usual =
-            json!({ "sid": draw.hex(4), "persists": false, "window": 128, "maxEnvelope": 1_200 });
-        ask["fields"] = with(usual, changes);
-        ask["ephemeral"] = draw.hex(32).into();
-        let keys = inspect("answer", &ask)?;
-        Ok((unhex(&keys["bytes"])?, Session::responded(seal, keys)))
-    }
 }
 
 /// A SEAL or DATA, and what is needed to answer it.
@@ -219,22 +223,10 @@ impl Session {
     fn direction(&self, dir: usize, to: &Peer) -> Value {
         let key = &self.keys[["kI2r", "kR2i"][dir]];
         let root = &self.keys["ackRoot"];
-        let bound = self.keys["bound"] == true;
-        json!({ "key": key, "ackRoot": root, "dir": dir, "to": to.pk, "bound": bound })
+        json!({ "key": key, "ackRoot": root, "dir": dir, "to": to.pk, "bound": true })
     }
 
-    /// The same session, in which proofs depend on the content. Spec HRD-3.
-    pub(crate) fn bound(mut self) -> Self {
-        self.keys["bound"] = true.into();
-        self
-    }
-
-    /// The peer's DATA with the counter `n`.
-    pub(crate) fn data(&self, to: &Peer, n: u32, content: &[u8], expiry: u32) -> Result<Vec<u8>> {
-        unhex(&inspect("data", &self.ask_data(to, n, content, expiry))?["bytes"])
-    }
-
-    /// The request for that DATA.
+    /// The request for the peer's DATA with the counter `n`.
     pub(crate) fn ask_data(&self, to: &Peer, n: u32, content: &[u8], expiry: u32) -> Value {
         let ask = with(self.direction(self.dir, to), usual_header(expiry));
         with(
@@ -243,11 +235,10 @@ impl Session {
         )
     }
 
-    /// The secret that the node's DATA with the counter `n` would have if the session were not bound.
-    pub(crate) fn unbound_secret(&self, to: &Peer, n: &Value) -> Result<Vec<u8>> {
-        let ask = with(self.direction(1 - self.dir, to), usual_header(1));
-        let data = json!({ "bound": false, "n": n, "sid": self.sid, "content": "00" });
-        unhex(&inspect("data", &with(ask, data))?["ackSecret"])
+    /// A secret for the node's DATA with the counter `n` that does not depend on its content.
+    pub(crate) fn unbound_secret(&self, n: u32) -> Result<Vec<u8>> {
+        let (root, dir) = (secret_of(&self.keys["ackRoot"])?, u8::from(self.dir == 0));
+        Ok(Tom1::hmac(&root, &[&[dir], &n.to_le_bytes()])[..16].to_vec())
     }
 
     /// Decrypts a DATA from the node. `top` is the highest counter that the peer has seen.

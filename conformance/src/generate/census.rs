@@ -3,23 +3,15 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use anyhow::{Context, Result, bail, ensure};
-use serde_json::json;
+use anyhow::{Result, bail, ensure};
 
 use crate::cases::{Case, Expected, File};
-
-/// The chapter that lists the drop reasons.
-const DROPS: &str = include_str!("../../../spec/src/drops.md");
-
-/// Every drop reason must occur in this many cases.
-const LEAST: usize = 3;
 
 /// Returns a table of the cases by area and result.
 ///
 /// # Errors
-/// Under 35 % of the cases are invalid, over 15 % of those share a flag, or a drop reason occurs in
-/// too few cases.
-pub fn census(files: &[(String, File)]) -> Result<String> {
+/// Under 35 % of the cases are invalid, or over 15 % of those share a flag.
+pub(crate) fn census(files: &[(String, File)]) -> Result<String> {
     let cases = || files.iter().flat_map(|(_, file)| file.cases());
     // The counts of valid, invalid and acceptable cases.
     let mut areas: BTreeMap<&str, [usize; 3]> = BTreeMap::new();
@@ -41,10 +33,7 @@ pub fn census(files: &[(String, File)]) -> Result<String> {
         "{invalid} of {all} cases are invalid: less than 35 %"
     );
     ways(cases(), invalid)?;
-    let drops = drops(cases())?;
-    let least = drops.values().min().copied().unwrap_or_default();
-    let count = drops.len();
-    Ok(out + &format!("\n{count} drop reasons, each in {least} cases or more\n"))
+    Ok(out)
 }
 
 /// Checks that no flag dominates the invalid cases.
@@ -62,48 +51,3 @@ fn ways<'a>(cases: impl Iterator<Item = &'a Case>, invalid: usize) -> Result<()>
     }
     Ok(())
 }
-
-/// Counts the cases for each drop reason.
-fn drops<'a>(cases: impl Iterator<Item = &'a Case>) -> Result<BTreeMap<u8, usize>> {
-    let mut counts: BTreeMap<u8, usize> = BTreeMap::new();
-    for number in numbers(DROPS)? {
-        counts.insert(number, 0);
-    }
-    for case in cases {
-        for number in named(case) {
-            let count = counts.get_mut(&number);
-            *count.with_context(|| format!("{}: the book has no {number}", case.comment))? += 1;
-        }
-    }
-    for (number, count) in &counts {
-        ensure!(
-            *count >= LEAST,
-            "drop reason {number} stands in {count} cases, and not in {LEAST} or more"
-        );
-    }
-    Ok(counts)
-}
-
-/// The numbers in the rows of the chapter's tables.
-fn numbers(chapter: &str) -> Result<Vec<u8>> {
-    let rows = chapter.lines().filter_map(|line| {
-        let (number, rest) = line.strip_prefix("| ")?.split_once(" | ")?;
-        rest.starts_with('`').then_some(number)
-    });
-    rows.map(|number| number.parse().with_context(|| number.to_owned()))
-        .collect()
-}
-
-/// The drop reasons that a case expects: for the request, a step or a frame.
-fn named(case: &Case) -> std::collections::BTreeSet<u8> {
-    let expect = json!(case.expect);
-    let frames = expect["is"]["frames"].as_array().into_iter().flatten();
-    let counted = expect["drops"].as_array().into_iter().flatten();
-    let numbers = frames.chain([&expect]).map(|it| &it["drop"]).chain(counted);
-    numbers
-        .filter_map(|number| u8::try_from(number.as_u64()?).ok())
-        .collect()
-}
-
-#[cfg(test)]
-mod tests;

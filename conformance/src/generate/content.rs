@@ -63,15 +63,6 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
         }
     }
     bad_contents(sheet)?;
-    sheet.group("encode");
-    for kind in 0..4_u8 {
-        for number in 1..=5 {
-            sheet.at(&section(kind), &["CON-5"]);
-            let layout = made(sheet, kind);
-            let comment = format!("type {kind}, written, {number}");
-            sheet.encoded(&comment, "content", layout)?;
-        }
-    }
     payloads(sheet)
 }
 
@@ -157,12 +148,6 @@ fn payloads(sheet: &mut Sheet) -> Result<()> {
             sheet.valid(&comment, PLAIN, of(bytes), fields.clone())?;
         }
         bad_payloads(sheet, what)?;
-    }
-    sheet.group("encode");
-    sheet.at("envelope.md#pflags", &["ENV-12"]);
-    for (what, bytes, fields) in made.into_iter().step_by(2) {
-        let comment = format!("{what} of flags {:#04x}", bytes[0]);
-        sheet.encoded(&comment, what, (bytes, fields))?;
     }
     Ok(())
 }

@@ -7,7 +7,6 @@ use tom_core::crypto::{Suite, Tom1};
 use super::frames::{BadFrames, Family, Layout, counted, opaque, typed};
 use super::sheet::{PLAIN, Sheet};
 use crate::craft::*;
-use crate::profile::Addon;
 
 fn check(sheet: &mut Sheet, count: u8) -> Layout {
     let nonce = sheet.below(u32::MAX);
@@ -61,21 +60,19 @@ fn bad_bodies(sheet: &mut Sheet, bad: &mut BadFrames) {
 }
 
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
-    sheet.addon("openDatagram", Addon::Custody);
+    sheet.group("openDatagram");
     sheet.at("custody.md#frames", &["CUS-2"]);
     FRAMES.decoded(sheet)?;
     let longest = check(sheet, 16);
     sheet.good_frame("CHECK of 16", "Edge", longest)?;
     sheet.bad_frames(bad_bodies)?;
-    sheet.addon("encode", Addon::Custody);
-    FRAMES.encoded(sheet)?;
     places(sheet)?;
     proofs(sheet)
 }
 
 /// The place depends on the recipient and the day of the expiry.
 fn places(sheet: &mut Sheet) -> Result<()> {
-    sheet.addon("custodyPlace", Addon::Custody);
+    sheet.group("custodyPlace");
     sheet.at("custody.md#custody", &["CUS-1"]);
     let dst = sheet.bytes(8);
     let noon = 20_833 * 86_400 + 43_200;
@@ -95,7 +92,7 @@ fn places(sheet: &mut Sheet) -> Result<()> {
 
 /// A proof depends on the whole envelope and on the nonce.
 fn proofs(sheet: &mut Sheet) -> Result<()> {
-    sheet.addon("custodyProof", Addon::Custody);
+    sheet.group("custodyProof");
     sheet.at("custody.md#having-it-kept", &["CUS-5"]);
     let envelope = sheet.bytes(200);
     let short: Vec<u8> = envelope.iter().copied().take(199).collect();

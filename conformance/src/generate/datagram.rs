@@ -123,21 +123,7 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
         sheet.valid(&comment, PLAIN, of(&bytes), is)?;
     }
     bad_frames(sheet)?;
-    in_the_middle(sheet)?;
-    sheet.group("encode");
-    for ftype in HELLO..=PING {
-        for number in 1..=4 {
-            sheet.at(section(ftype), &["LNK-3", "LNK-7"]);
-            let (bytes, fields) = made(sheet, ftype);
-            let comment = format!("type {ftype}, written, {number}");
-            let ask = json!({ "as": "datagram", "fields": { "frames": [fields] } });
-            // The encoder raises a HELLO's `max_frame` if it is too small. Skip those.
-            if inspect("encode", &ask)?["bytes"] == hex(&bytes) {
-                sheet.valid(&comment, PLAIN, ask, of(&bytes))?;
-            }
-        }
-    }
-    Ok(())
+    in_the_middle(sheet)
 }
 
 fn bad_bodies(sheet: &mut Sheet) -> BadFrames {

@@ -1,4 +1,4 @@
-//! Edge cases: keys near the bounds of the field, and messages of maximum length.
+//! Edge cases: keys near the bounds of the field.
 
 use anyhow::Result;
 use serde_json::json;
@@ -127,12 +127,11 @@ fn topped(mut number: [u8; 32]) -> [u8; 32] {
 
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     keys(sheet)?;
-    senders(sheet)?;
-    super::stories::lengths::cases(sheet)
+    senders(sheet)
 }
 
 fn keys(sheet: &mut Sheet) -> Result<()> {
-    sheet.group("key");
+    sheet.basic_group("key");
     for (y, u) in POINTS {
         for sign in [false, true] {
             let y = number(y)?;
@@ -164,7 +163,7 @@ fn keys(sheet: &mut Sheet) -> Result<()> {
 }
 
 fn senders(sheet: &mut Sheet) -> Result<()> {
-    sheet.group("open");
+    sheet.basic_group("open");
     for (u, y) in SENDERS {
         for sign in [false, true] {
             let (ask, secret) = forged(sheet, number(u)?, sign)?;

@@ -6,7 +6,6 @@ use serde_json::json;
 use super::frames::{BadFrames, Family, Layout, counted, typed};
 use super::sheet::Sheet;
 use crate::craft::*;
-use crate::profile::Addon;
 
 const FRAMES: Family = Family {
     types: OFFER..=CARRY,
@@ -69,7 +68,7 @@ fn bad_bodies(_: &mut Sheet, bad: &mut BadFrames) {
 }
 
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
-    sheet.addon("openDatagram", Addon::Custody);
+    sheet.group("openDatagram");
     sheet.at("encounters.md#frames", &["ENC-3"]);
     FRAMES.decoded(sheet)?;
     for (comment, frame) in [
@@ -79,7 +78,5 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     ] {
         sheet.good_frame(comment, "Edge", frame)?;
     }
-    sheet.bad_frames(bad_bodies)?;
-    sheet.addon("encode", Addon::Custody);
-    FRAMES.encoded(sheet)
+    sheet.bad_frames(bad_bodies)
 }

@@ -84,16 +84,7 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
         }
     }
     bad_heads(sheet)?;
-    bad_bodies(sheet)?;
-    sheet.group("encode");
-    for kind in [SEAL, RESP, DATA, ACK, NACK] {
-        sheet.at(&section(kind), &["CON-3", "CON-5"]);
-        for number in 1..=6 {
-            let made = made(sheet, kind);
-            sheet.encoded(&format!("kind {kind}, written, {number}"), "envelope", made)?;
-        }
-    }
-    Ok(())
+    bad_bodies(sheet)
 }
 
 fn bad_heads(sheet: &mut Sheet) -> Result<()> {

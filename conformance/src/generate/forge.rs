@@ -7,8 +7,10 @@ use tom_core::crypto::{Suite, Tom1};
 use tom_core::identity::{Keys, SoftKeys, XPublic};
 
 use super::sheet::Sheet;
-use super::stories::SOON;
 use crate::craft::*;
+
+/// The expiry of each forged SEAL.
+const SOON: u32 = UNIX + 600;
 
 /// Noise's SymmetricState.
 struct Symmetric {

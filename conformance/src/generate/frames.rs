@@ -26,26 +26,6 @@ impl Family {
         }
         Ok(())
     }
-
-    /// A node outside the open network skips these frames and reads the next one.
-    pub(super) fn skipped(self, sheet: &mut Sheet) -> Result<()> {
-        for ftype in self.types {
-            let frames = [
-                skipped((self.draw)(sheet, ftype).0, UNKNOWN_FRAME),
-                a_ping(),
-            ];
-            sheet.bad_datagram(&format!("frame {ftype} and a PING"), "TakesNoPart", &frames)?;
-        }
-        Ok(())
-    }
-
-    pub(super) fn encoded(self, sheet: &mut Sheet) -> Result<()> {
-        for ftype in self.types {
-            let layout = datagram(&[(self.draw)(sheet, ftype)]);
-            sheet.encoded(&format!("frame {ftype}"), "openDatagram", layout)?;
-        }
-        Ok(())
-    }
 }
 
 /// A frame with this body and these fields.
@@ -106,12 +86,6 @@ impl BadFrames {
 }
 
 impl Sheet {
-    /// Adds a case that encodes the fields as the structure `what`.
-    pub(super) fn encoded(&mut self, comment: &str, what: &str, layout: Layout) -> Result<()> {
-        let ask = json!({ "as": what, "fields": layout.1 });
-        self.valid(comment, PLAIN, ask, of(&layout.0))
-    }
-
     pub(super) fn good_frame(&mut self, comment: &str, flag: &str, frame: Layout) -> Result<()> {
         let (bytes, is) = datagram(&[frame]);
         self.valid(comment, flag, of(&bytes), is)

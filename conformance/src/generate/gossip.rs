@@ -7,7 +7,6 @@ use tom_core::crypto::{Suite, Tom1};
 use super::frames::{BadFrames, Family, Layout, counted, skipped, typed};
 use super::sheet::{PLAIN, Sheet};
 use crate::craft::*;
-use crate::profile::Addon;
 
 /// A GOSSIP frame with `len` bytes of payload.
 fn gossip(sheet: &mut Sheet, round: u8, len: usize) -> Layout {
@@ -84,7 +83,7 @@ fn bad_bodies(sheet: &mut Sheet, bad: &mut BadFrames) {
 }
 
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
-    sheet.addon("openDatagram", Addon::Open);
+    sheet.group("openDatagram");
     sheet.at("gossip.md#frames", &["GSP-2"]);
     FRAMES.decoded(sheet)?;
     for (comment, frame) in [
@@ -100,19 +99,13 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     let frames = [made(sheet, GOSSIP), empty, made(sheet, PRUNE)];
     let comment = "an IHAVE of none between a GOSSIP and a PRUNE";
     sheet.bad_datagram(comment, "Middle", &frames)?;
-    sheet.addon("datagram", Addon::Open);
-    sheet.at("gossip.md#frames", &["GSP-2", "LNK-5"]);
-    FRAMES.skipped(sheet)?;
 
-    sheet.addon("encode", Addon::Open);
-    sheet.at("gossip.md#frames", &["GSP-2"]);
-    FRAMES.encoded(sheet)?;
     ids(sheet)
 }
 
 /// The id covers the expiry and the payload, but nothing that changes in transit.
 fn ids(sheet: &mut Sheet) -> Result<()> {
-    sheet.addon("broadcast", Addon::Open);
+    sheet.group("broadcast");
     sheet.at("gossip.md#once", &["GSP-3"]);
     let drawn = sheet.bytes(32);
     for (comment, flag, expiry, payload) in [

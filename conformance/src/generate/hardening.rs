@@ -1,7 +1,7 @@
-//! Binding ids, hedged keys, and DATA in bound sessions.
+//! Binding ids, hedged keys, and the proofs of DATA.
 
 use anyhow::{Result, ensure};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::session::receiving;
 use super::sheet::{PLAIN, Sheet};
@@ -74,35 +74,28 @@ fn sealing(sheet: &mut Sheet) -> Result<Vec<(u32, Sealed)>> {
 }
 
 fn opening(sheet: &mut Sheet, made: &[(u32, Sealed)]) -> Result<()> {
-    sheet.group("openData");
+    sheet.basic_group("openData");
     sheet.at("hardening.md#bound-sessions", &["HRD-3"]);
     for (number, (n, data)) in made.iter().step_by(2).enumerate() {
-        let ask = |bytes: &[u8], changes: Value| {
-            let ask = with(receiving(data, Some(*n), bytes), json!({ "bound": true }));
-            with(ask, changes)
-        };
+        let ask = |bytes: &[u8]| receiving(data, Some(*n), bytes);
         let comment = |what: &str| format!("{what}, {number}");
-        let whole = ask(&data.bytes, json!({}));
+        let whole = ask(&data.bytes);
         sheet.computed(&comment("as it was sent"), PLAIN, whole)?;
         for (what, place, drop) in [
             ("another commitment", COMMIT_AT, BAD_COMMIT),
             ("another ciphertext", TEXT_AT, BAD_TAG),
         ] {
-            let changed = ask(&flipped(&data.bytes, place, 1), json!({}));
+            let changed = ask(&flipped(&data.bytes, place, 1));
             sheet.dropped(&comment(what), "Changed", changed, drop)?;
         }
         let other_dir = u8::from(data.fields["dir"] == 0);
-        for (what, changes, drop) in [
-            (
-                "the other direction",
-                json!({ "dir": other_dir }),
-                BAD_COMMIT,
-            ),
-            ("not bound", json!({ "bound": false }), BAD_TAG),
-        ] {
-            let other = ask(&data.bytes, changes);
-            sheet.dropped(&comment(what), "OtherSession", other, drop)?;
-        }
+        let other = with(ask(&data.bytes), json!({ "dir": other_dir }));
+        sheet.dropped(
+            &comment("the other direction"),
+            "OtherSession",
+            other,
+            BAD_COMMIT,
+        )?;
     }
     Ok(())
 }

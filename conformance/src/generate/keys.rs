@@ -1,4 +1,4 @@
-//! Identities, addresses, commitments, entropy.
+//! Identities, addresses, commitments.
 
 use anyhow::Result;
 use serde_json::json;
@@ -73,7 +73,7 @@ fn address(bytes: &[u8]) -> String {
 }
 
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
-    sheet.group("identity");
+    sheet.basic_group("identity");
     sheet.at("identity.md#identity", &["IDN-2"]);
     let mut keys = Vec::new();
     for number in 1..=20 {
@@ -96,11 +96,11 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
         let ask = json!({ "expiry": expiry, "dst": hex(&dst), "secret": hex(&secret) });
         sheet.computed(&format!("drawn, {number}"), PLAIN, ask)?;
     }
-    draws(sheet)
+    Ok(())
 }
 
 fn addresses(sheet: &mut Sheet, keys: &[Vec<u8>]) -> Result<()> {
-    sheet.group("address");
+    sheet.basic_group("address");
     for (number, key) in keys.iter().take(12).enumerate() {
         let text = address(&cat![[0], key]);
         let handle = inspect("key", &json!({ "pk": hex(key) }))?["handle"].clone();
@@ -181,7 +181,7 @@ fn bad_addresses(sheet: &mut Sheet, keys: &[Vec<u8>]) -> Result<()> {
 }
 
 fn public_keys(sheet: &mut Sheet, keys: &[Vec<u8>]) -> Result<()> {
-    sheet.group("key");
+    sheet.basic_group("key");
     sheet.at("identity.md#identity", &["IDN-1", "IDN-2"]);
     for (number, key) in keys.iter().take(15).enumerate() {
         let is = json!({ "pk": hex(key) });
@@ -196,36 +196,6 @@ fn public_keys(sheet: &mut Sheet, keys: &[Vec<u8>]) -> Result<()> {
         if reply_to("key", &ask)["refused"] == true {
             found += 1;
             sheet.refused(&format!("no point, {found}"), "NotOnCurve", ask)?;
-        }
-    }
-    Ok(())
-}
-
-fn draws(sheet: &mut Sheet) -> Result<()> {
-    sheet.group("draw");
-    sheet.at("entropy.md#entropy", &["ENT-2", "ENT-3"]);
-    let sizes: [&[u32]; 8] = [
-        &[1],
-        &[32],
-        &[0, 4],
-        &[31, 32, 33],
-        &[64, 64],
-        &[4, 4, 4, 4],
-        &[200],
-        &[8, 0, 8],
-    ];
-    for (number, sizes) in sizes.into_iter().enumerate() {
-        let label = ["session", "delivery", "routing", ""][number % 4];
-        let seed = sheet.bytes(32);
-        let ask = json!({ "seed": hex(&seed), "label": label, "sizes": sizes });
-        sheet.computed(&format!("of `{label}`: {sizes:?}"), PLAIN, ask)?;
-        if sizes.len() > 1 {
-            let reseed = sheet.bytes(32);
-            let ask = json!({
-                "seed": hex(&seed), "label": label, "sizes": sizes, "reseed": hex(&reseed),
-            });
-            let comment = format!("of `{label}`, mixed: {sizes:?}");
-            sheet.computed(&comment, "Reseed", ask)?;
         }
     }
     Ok(())

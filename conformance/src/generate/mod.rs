@@ -7,7 +7,6 @@
 //! |---|---|
 //! | `sheet` | collects cases and checks them against the reference |
 //! | `frames` | cases that all families of frames share |
-//! | `stories` | cases that drive a whole node |
 //! | `hand` | cases imported from `codec.json` |
 //! | `forge` | SEALs with sender keys that no node would use |
 //! | `census` | checks that there are enough cases of each kind |
@@ -38,7 +37,6 @@ mod roles;
 mod rules;
 mod session;
 mod sheet;
-mod stories;
 mod stream;
 mod traversal;
 
@@ -49,57 +47,77 @@ use anyhow::Result;
 use serde_json::json;
 
 use crate::cases::File;
+use crate::profile::Profile::{
+    self, EncountersCodec, GroupsCodec, Member, Radio, Sleep, Sleeper, Stream, Traversal,
+};
 
-pub use census::census;
+pub(crate) use census::census;
 
 type Generator = fn(&mut sheet::Sheet) -> Result<()>;
 
-/// The name, title and generator of each vector file.
-const FILES: &[(&str, &str, Generator)] = &[
-    ("envelope", "ToM envelope", envelope::cases),
-    ("content", "ToM content", content::cases),
-    ("datagram", "ToM link frames", datagram::cases),
-    ("keys", "ToM keys", keys::cases),
-    ("oneshot", "ToM one-shots and handshakes", oneshot::cases),
-    ("session", "ToM sessions", session::cases),
-    ("stream", "packets on byte streams", stream::cases),
-    ("open", "the open network", open::cases),
-    ("gossip", "broadcast", gossip::cases),
-    ("custody", "custody", custody::cases),
-    ("prekeys", "one-shots to prekeys", prekeys::cases),
-    ("stories", "ToM nodes", stories::drops::cases),
-    ("shortage", "ToM shortage", stories::tables::cases),
-    ("choices", "ToM choices", stories::choices::cases),
-    ("mixed", "ToM mixed datagrams", stories::mixed::cases),
-    ("edges", "ToM edges", edges::cases),
-    ("rules", "ToM rules", rules::cases),
-    ("traversal", "NAT traversal", traversal::cases),
-    ("ring", "the ring", ring::cases),
-    ("roles", "accounts, presence and audits", roles::cases),
-    ("radio", "the radio mesh", radio::cases),
-    ("encounters", "encounters", encounters::cases),
-    ("ports", "ports, streams, services and files", ports::cases),
-    ("groups", "groups and topics", groups::cases),
-    ("hardening", "hardening", hardening::cases),
-    ("hybrid", "hybrid encryption", hybrid::cases),
-    ("letters", "letters", letters::cases),
+/// The name, title, profile and generator of each vector file.
+const FILES: &[(&str, &str, Profile, Generator)] = &[
+    ("envelope", "ToM envelope", Member, envelope::cases),
+    ("content", "ToM content", Member, content::cases),
+    ("datagram", "ToM link frames", Member, datagram::cases),
+    ("keys", "ToM keys", Member, keys::cases),
+    (
+        "oneshot",
+        "ToM one-shots and handshakes",
+        Member,
+        oneshot::cases,
+    ),
+    ("session", "ToM sessions", Member, session::cases),
+    ("stream", "packets on byte streams", Stream, stream::cases),
+    ("open", "the open network", Member, open::cases),
+    ("gossip", "broadcast", Member, gossip::cases),
+    ("custody", "custody", Member, custody::cases),
+    ("prekeys", "one-shots to prekeys", Member, prekeys::cases),
+    ("edges", "ToM edges", Member, edges::cases),
+    ("rules", "ToM rules", Member, rules::cases),
+    ("traversal", "NAT traversal", Traversal, traversal::cases),
+    ("ring", "the ring", Member, ring::cases),
+    (
+        "roles",
+        "accounts, presence and audits",
+        Member,
+        roles::cases,
+    ),
+    ("radio", "the radio mesh", Radio, radio::cases),
+    (
+        "encounters",
+        "encounters",
+        EncountersCodec,
+        encounters::cases,
+    ),
+    (
+        "ports",
+        "ports, streams, services and files",
+        Member,
+        ports::cases,
+    ),
+    ("groups", "groups and topics", GroupsCodec, groups::cases),
+    ("hardening", "hardening", Member, hardening::cases),
+    ("hybrid", "hybrid encryption", Member, hybrid::cases),
+    ("letters", "letters", Member, letters::cases),
     (
         "sleep",
         "gateways and relays for sleepers",
+        Sleep,
         radio::sleep::cases,
     ),
-    ("sleeper", "sleepers", radio::sleeper::cases),
+    ("sleeper", "sleepers", Sleeper, radio::sleeper::cases),
 ];
 
 /// Generates all vector files, each with its name.
 ///
 /// # Errors
 /// The reference disagrees with a case.
-pub fn all() -> Result<Vec<(&'static str, File)>> {
+pub(crate) fn all() -> Result<Vec<(&'static str, File)>> {
     let notes: BTreeMap<String, BTreeMap<_, _>> = toml::from_str(include_str!("notes.toml"))?;
-    let files = FILES.iter().map(|&(name, title, cases)| {
+    let files = FILES.iter().map(|&(name, title, profile, cases)| {
         let tables = [notes.get("common"), notes.get(name)].into_iter().flatten();
-        let mut sheet = sheet::Sheet::new(title, tables.flat_map(Clone::clone).collect());
+        let mut sheet = sheet::Sheet::new(title, profile, tables.flat_map(Clone::clone).collect());
         cases(&mut sheet)?;
         Ok((name, sheet.done()))
     });
@@ -110,7 +128,7 @@ pub fn all() -> Result<Vec<(&'static str, File)>> {
 ///
 /// # Errors
 /// The reference does not agree with a case, or a file cannot be written.
-pub fn generate(directory: &Path, bless: bool) -> Result<usize> {
+pub(crate) fn generate(directory: &Path, bless: bool) -> Result<usize> {
     let mut different = 0;
     for (name, file) in all()? {
         let text = text(&file)?;
@@ -130,12 +148,10 @@ pub fn generate(directory: &Path, bless: bool) -> Result<usize> {
 fn text(file: &File) -> Result<String> {
     let mut groups = Vec::new();
     for group in &file.test_groups {
-        let (kind, what, profile) = (json!(group.kind), json!(group.what), json!(group.profile));
-        let addon = group.addon.map(|it| format!(" \"addon\": {},", json!(it)));
+        let (what, profiles) = (json!(group.what), json!(group.profiles));
         let cases = group.tests.iter().map(serde_json::to_string);
         groups.push(format!(
-            "{{\"type\": {kind}, \"what\": {what}, \"profile\": {profile},{} \"tests\": [\n{}\n]}}",
-            addon.unwrap_or_default(),
+            "{{\"what\": {what}, \"profiles\": {profiles}, \"tests\": [\n{}\n]}}",
             cases.collect::<Result<Vec<_>, _>>()?.join(",\n")
         ));
     }

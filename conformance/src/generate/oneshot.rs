@@ -24,20 +24,22 @@ pub(super) fn any_header(sheet: &mut Sheet, proves: bool) -> Value {
 fn made(sheet: &mut Sheet, offers: bool, proves: bool) -> Result<(Sealed, Peer)> {
     let (sender, to) = (sheet.hex(32), sheet.peer()?);
     let ends = json!({ "seed": sender, "to": to.pk, "ephemeral": sheet.hex(32) });
-    let sid = offers.then(|| sheet.hex(4));
     let content = hex(&sheet.some_bytes(1, 80));
-    let fields = with(terms(sheet), json!({ "sid": sid, "content": content }));
+    let fields = with(terms(sheet), json!({ "sid": null, "content": content }));
     let mut ask = with(ends, any_header(sheet, proves));
     ask["fields"] = fields;
+    if offers {
+        ask = offering(ask)?;
+    }
     Ok((Sealed::make("seal", ask)?, to))
 }
 
 /// Draws a SEAL, its recipient, and the request to answer it.
 fn to_answer(sheet: &mut Sheet, offers: bool) -> Result<(Sealed, Peer, Value)> {
     let (seal, to) = made(sheet, offers, true)?;
-    let fields = with(terms(sheet), json!({ "sid": sheet.hex(4) }));
+    let fields = terms(sheet);
     let more = json!({ "ephemeral": sheet.hex(32), "fields": fields });
-    let ask = with(to.receiving(&seal.bytes), more);
+    let ask = accepting(with(to.receiving(&seal.bytes), more))?;
     Ok((seal, to, ask))
 }
 
@@ -54,7 +56,7 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
         sheet.at("session.md#0-rtt", &["SES-1", "SES-2", "ENV-20"]);
         sheet.computed(&format!("drawn, {number}"), PLAIN, seal.fields)?;
     }
-    sheet.group("open");
+    sheet.basic_group("open");
     for number in 1..=25_u32 {
         let (seal, to) = made(sheet, number % 2 == 0, number % 3 != 0)?;
         sheet.at("session.md#handshake", &["SES-1", "SES-3"]);

@@ -2,7 +2,6 @@
 
 mod beats;
 mod forged;
-mod stories;
 
 use anyhow::Result;
 use serde_json::json;
@@ -12,7 +11,6 @@ use super::content::candidates;
 use super::frames::{BadFrames, Family, Layout, a_ping, counted, opaque, skipped, typed};
 use super::sheet::Sheet;
 use crate::craft::*;
-use crate::profile::Addon;
 
 /// An unsigned peer record.
 #[derive(Clone, Debug)]
@@ -194,7 +192,7 @@ fn bad_bodies(sheet: &mut Sheet, bad: &mut BadFrames) {
 
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     let place = "overlay.md#frames";
-    sheet.addon("openDatagram", Addon::Open);
+    sheet.group("openDatagram");
     sheet.at(place, &["OVL-2"]);
     FRAMES.decoded(sheet)?;
     let (eight, said) = beats(sheet, 8);
@@ -204,13 +202,6 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     sheet.bad_frames(bad_bodies)?;
     let frames = [a_ping(), skipped(frame(KEEP, &[]), TRUNCATED), a_ping()];
     sheet.bad_datagram("an empty KEEP between two PINGs", "Middle", &frames)?;
-    sheet.addon("datagram", Addon::Open);
-    sheet.at(place, &["OVL-2", "LNK-5"]);
-    FRAMES.skipped(sheet)?;
-    sheet.addon("encode", Addon::Open);
-    sheet.at(place, &["OVL-2"]);
-    FRAMES.encoded(sheet)?;
     beats::cases(sheet)?;
-    forged::cases(sheet)?;
-    stories::cases(sheet)
+    forged::cases(sheet)
 }

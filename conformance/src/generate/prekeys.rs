@@ -6,10 +6,9 @@ use tom_core::crypto::{Suite, Tom1};
 
 use super::sheet::{PLAIN, Sheet};
 use crate::craft::*;
-use crate::profile::Addon;
 
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
-    sheet.addon("seal", Addon::Custody);
+    sheet.group("seal");
     sheet.at("prekeys.md#prekeys", &["PRE-5", "SES-1"]);
     let mut all = Vec::new();
     for kid in [1, 2, 255] {
@@ -21,7 +20,7 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
         let is = sheet.computed(&format!("to prekey {kid}"), PLAIN, ask)?;
         all.push((kid, to, secret, unhex(&is["bytes"])?));
     }
-    sheet.addon("open", Addon::Custody);
+    sheet.group("open");
     sheet.at("prekeys.md#prekeys", &["PRE-6", "SES-1"]);
     for (kid, to, secret, seal) in all {
         let by_prekey = |seal: &[u8]| with(to.receiving(seal), json!({ "prekey": hex(&secret) }));

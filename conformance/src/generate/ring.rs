@@ -9,7 +9,6 @@ use super::frames::{BadFrames, Family, Layout, counted, typed};
 use super::open::Draft;
 use super::sheet::{PLAIN, Sheet};
 use crate::craft::*;
-use crate::profile::Addon;
 
 const FRAMES: Family = Family {
     types: LINKS..=MEMBERS,
@@ -17,7 +16,7 @@ const FRAMES: Family = Family {
 };
 
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
-    sheet.addon("openDatagram", Addon::Open);
+    sheet.group("openDatagram");
     sheet.at("ring.md#frames", &["RNG-2"]);
     FRAMES.decoded(sheet)?;
     for (comment, frame) in [
@@ -42,10 +41,6 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     }
     sheet.bad_frames(bad_links)?;
     sheet.bad_frames(bad_requests)?;
-    sheet.addon("encode", Addon::Open);
-    FRAMES.encoded(sheet)?;
-    sheet.addon("datagram", Addon::Open);
-    FRAMES.skipped(sheet)?;
     positions(sheet)?;
     routes(sheet)
 }
@@ -194,7 +189,7 @@ const PRIVATE: [&str; 6] = [
 ];
 
 fn positions(sheet: &mut Sheet) -> Result<()> {
-    sheet.addon("position", Addon::Open);
+    sheet.group("position");
     sheet.at("ring.md#members", &["RNG-3"]);
     let handle = sheet.bytes(8);
     let mut case = |handle: &[u8], ips: &str, sector: &[u8]| {
@@ -212,7 +207,7 @@ fn positions(sheet: &mut Sheet) -> Result<()> {
 }
 
 fn routes(sheet: &mut Sheet) -> Result<()> {
-    sheet.addon("beatRoutes", Addon::Open);
+    sheet.group("beatRoutes");
     sheet.at("ring.md#the-ring", &["RNG-1"]);
     let old = Draft::new(sheet).with(2, b"Ada");
     let new = old.clone().with(5, b"");
@@ -220,14 +215,14 @@ fn routes(sheet: &mut Sheet) -> Result<()> {
         ("ROUTES", new.clone(), true),
         ("ROUTES with a value", old.clone().with(5, &[0, 7]), true),
         ("only a later tag", old.clone().with(6, b""), false),
-        ("a record of release 0.1", old, false),
+        ("no ROUTES", old, false),
     ] {
         let is = json!({ "routes": routes });
         sheet.valid(comment, PLAIN, of(&draft.signed()), is)?;
     }
     let twice = new.clone().with(5, b"").signed();
     sheet.dropped("ROUTES twice", "Edge", of(&twice), NOT_CANONICAL)?;
-    sheet.addon("signBeat", Addon::Open);
+    sheet.group("signBeat");
     let fields = json!({
         "time": UNIX, "service": new.service, "serves": false, "addresses": null,
         "name": "Ada", "prekey": null, "relays": null, "routes": true,

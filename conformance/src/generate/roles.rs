@@ -9,7 +9,6 @@ use super::ring::locator;
 use super::sheet::{PLAIN, Sheet};
 use crate::cases::Expected::Invalid;
 use crate::craft::*;
-use crate::profile::Addon;
 
 const FRAMES: Family = Family {
     types: VITALS..=AUDITED,
@@ -17,7 +16,7 @@ const FRAMES: Family = Family {
 };
 
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
-    sheet.addon("openDatagram", Addon::Open);
+    sheet.group("openDatagram");
     sheet.at("accounts.md#accounts-and-roles", &["ACC-2"]);
     FRAMES.decoded(sheet)?;
     for (comment, frame) in [
@@ -32,10 +31,6 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
         sheet.good_frame(comment, "Edge", frame)?;
     }
     sheet.bad_frames(bad_frames)?;
-    sheet.addon("encode", Addon::Open);
-    FRAMES.encoded(sheet)?;
-    sheet.addon("datagram", Addon::Open);
-    FRAMES.skipped(sheet)?;
     claims(sheet)?;
     orders(sheet)
 }
@@ -149,7 +144,7 @@ fn forged(sheet: &mut Sheet, comment: &str, ask: Value, is: Value) -> Result<()>
 }
 
 fn claims(sheet: &mut Sheet) -> Result<()> {
-    sheet.addon("signClaim", Addon::Open);
+    sheet.group("signClaim");
     sheet.at("presence.md#frames", &["PRS-3"]);
     let owner = sheet.peer()?;
     for (day, version, state) in [(TODAY, 0, 0), (TODAY, 258, 7), (u16::MAX, u32::MAX, 255)] {
@@ -158,7 +153,7 @@ fn claims(sheet: &mut Sheet) -> Result<()> {
         let ask = json!({ "seed": owner.seed, "day": day, "version": version, "state": state });
         sheet.valid(&format!("version {version}"), PLAIN, ask, is)?;
     }
-    sheet.addon("claim", Addon::Open);
+    sheet.group("claim");
     let good = cat![owner.key()?, owner.claim(TODAY, 3, 7)?];
     let ask = |it: &[u8]| with(claim_fields(&it[32..]), json!({ "pk": hex(&it[..32]) }));
     sheet.valid("a claim", PLAIN, ask(&good), json!({ "valid": true }))?;
@@ -177,13 +172,13 @@ fn claims(sheet: &mut Sheet) -> Result<()> {
 }
 
 fn orders(sheet: &mut Sheet) -> Result<()> {
-    sheet.addon("signOrder", Addon::Open);
+    sheet.group("signOrder");
     sheet.at("audits.md#frames", &["AUD-7"]);
     let (observer, (rest, fields)) = (sheet.peer()?, unsigned_order(sheet));
     let good = observer.order(&rest)?;
     let ask = json!({ "seed": observer.seed, "fields": fields });
     sheet.valid("an order", PLAIN, ask, of(&good))?;
-    sheet.addon("order", Addon::Open);
+    sheet.group("order");
     let point = |order: &[u8]| hex(&Tom1::sha256(&[&order[..64]])[..8]);
     let is = |order: &[u8]| json!({ "point": point(order), "valid": order == good });
     sheet.valid("an order and its point", PLAIN, of(&good), is(&good))?;

@@ -12,7 +12,7 @@ const TEXT_AT: usize = 29;
 /// Draws the keys of a session, and a DATA with the counter `n`.
 fn made(sheet: &mut Sheet, n: u32, proves: bool) -> Result<Sealed> {
     let (to, key, root) = (sheet.peer()?.pk, sheet.hex(32), sheet.hex(32));
-    let mut ask = json!({ "key": key, "ackRoot": root, "dir": sheet.below(2), "to": to, "n": n });
+    let mut ask = json!({ "key": key, "ackRoot": root, "dir": sheet.below(2), "to": to, "n": n, "bound": true });
     let content = hex(&sheet.some_bytes(1, 60));
     ask["sid"] = sheet.hex(4).into();
     let ask = with(ask, super::oneshot::any_header(sheet, proves));
@@ -24,7 +24,7 @@ pub(super) fn receiving(data: &Sealed, top: Option<u32>, bytes: &[u8]) -> Value 
     let ask = &data.fields;
     json!({
         "key": ask["key"], "ackRoot": ask["ackRoot"], "dir": ask["dir"], "to": ask["to"],
-        "top": top, "bytes": hex(bytes),
+        "bound": true, "top": top, "bytes": hex(bytes),
     })
 }
 
@@ -52,7 +52,7 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
 }
 
 fn good(sheet: &mut Sheet) -> Result<()> {
-    sheet.group("openData");
+    sheet.basic_group("openData");
     let seen: [(u32, Option<u32>); 22] = [
         (0, None),
         (1, None),
@@ -101,7 +101,6 @@ fn bad(sheet: &mut Sheet, round: u32) -> Result<()> {
         ("the class", "TamperedHeader", 1, 0x20),
         ("the sid", "OtherEnd", sid, bits),
         ("the counter", "OtherCounter", 19, bits),
-        ("the commitment", "TamperedHeader", commit, bits),
         ("the content", "TamperedContent", content, bits),
         ("the tag", "TamperedTag", tag, bits),
     ];
@@ -116,6 +115,9 @@ fn bad(sheet: &mut Sheet, round: u32) -> Result<()> {
     let comment = format!("for somebody else, {round}");
     sheet.dropped(&comment, "OtherEnd", ask, BAD_TAG)?;
     sheet.at("envelope.md#commitment", &["ENV-20"]);
+    let ask = receiving(&made, Some(n), &flipped(&made.bytes, commit, bits));
+    let comment = format!("the commitment changed in byte {commit}, {round}");
+    sheet.dropped(&comment, "BadCommit", ask, BAD_COMMIT)?;
     let ask = changed(json!({ "ackRoot": sheet.hex(32) }));
     let comment = format!("another root, {round}");
     sheet.dropped(&comment, "BadCommit", ask, BAD_COMMIT)?;

@@ -5,14 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Context, Result, ensure};
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Map, Value, json};
-use tom_port::Port;
 
-use super::stories::Story;
 use crate::cases::Expected::{Acceptable, Invalid, Valid};
 use crate::cases::{Case, Expected, File, Group};
 use crate::craft::*;
-use crate::profile::{Addon, Profile};
-use crate::transcript::Seat;
+use crate::profile::Profile;
 
 /// The flag of an ordinary case. It is replaced with one that fits the group.
 pub(super) const PLAIN: &str = "";
@@ -23,8 +20,8 @@ pub(super) struct Sheet {
     rng: ChaCha8Rng,
     section: String,
     rules: Vec<String>,
-    /// The current story, in groups of type `node`.
-    pub(super) story: Story,
+    /// The profile or add-on that has all its cases.
+    profile: Profile,
 }
 
 impl Draw for Sheet {
@@ -35,7 +32,7 @@ impl Draw for Sheet {
 
 impl Sheet {
     /// Starts a file. Its title seeds all random values in it.
-    pub(super) fn new(title: &str, notes: BTreeMap<String, String>) -> Self {
+    pub(super) fn new(title: &str, profile: Profile, notes: BTreeMap<String, String>) -> Self {
         Self {
             file: File {
                 algorithm: title.to_owned(),
@@ -47,7 +44,7 @@ impl Sheet {
             rng: seeded(title, 0),
             section: String::new(),
             rules: Vec::new(),
-            story: Story::default(),
+            profile,
         }
     }
 
@@ -56,27 +53,20 @@ impl Sheet {
         self.file.notes.insert(flag.to_owned(), note.to_owned());
     }
 
-    /// Starts a group of `inspect` cases.
+    /// Starts a group of cases for this function.
     pub(super) fn group(&mut self, what: &str) {
-        self.start("inspect", what, Profile::Codec, None);
+        self.start(what, vec![self.profile]);
     }
 
-    /// Starts a group of `inspect` cases that belong to an add-on.
-    pub(super) fn addon(&mut self, what: &str, addon: Addon) {
-        self.start("inspect", what, Profile::Codec, Some(addon));
+    /// Starts a group that a sensor and a client have too.
+    pub(super) fn basic_group(&mut self, what: &str) {
+        self.start(what, vec![Profile::Sensor, Profile::Client, self.profile]);
     }
 
-    /// Starts a group of stories.
-    pub(super) fn node(&mut self, what: &str, profile: Profile) {
-        self.start("node", what, profile, None);
-    }
-
-    pub(super) fn start(&mut self, kind: &str, what: &str, profile: Profile, addon: Option<Addon>) {
+    fn start(&mut self, what: &str, profiles: Vec<Profile>) {
         self.file.test_groups.push(Group {
-            kind: kind.to_owned(),
             what: what.to_owned(),
-            profile,
-            addon,
+            profiles,
             tests: Vec::new(),
         });
     }
@@ -127,14 +117,9 @@ impl Sheet {
     ) -> Result<()> {
         let group = self.file.test_groups.last_mut().context("no group")?;
         let mut allowed: Vec<Map<String, Value>> = serde_json::from_value(answers.into())?;
-        let is_story = group.kind == "node";
-        let reply = if is_story {
-            last_reply(&ask)?
-        } else {
-            reply_to(&group.what, &ask)
-        };
+        let reply = crate::judge::without_id(&reply_to(&group.what, &ask));
         ensure!(
-            allowed.iter().any(|it| agrees(&reply, it, is_story)),
+            allowed.iter().any(|it| reply.as_object() == Some(it)),
             "{comment}: the reference says {reply}, the builder {allowed:?}"
         );
         let plain = [ordinary(&group.what)];
@@ -157,7 +142,7 @@ impl Sheet {
         Ok(())
     }
 
-    /// Allows the case with this comment a second answer: the one that an earlier release asked for.
+    /// Allows the case with this comment a second answer.
     pub(super) fn also(&mut self, comment: &str, answer: Value) -> Result<()> {
         let group = self.file.test_groups.last_mut().context("no group")?;
         let case = group.tests.iter_mut().find(|case| case.comment == comment);
@@ -177,36 +162,11 @@ impl Sheet {
     }
 }
 
-/// The reference's reply to the last step of a story.
-pub(super) fn last_reply(ask: &Value) -> Result<Value> {
-    let (mut port, mut last) = (Port::default(), Value::Null);
-    for request in crate::cases::story(ask)? {
-        last = port.ask(&request)?;
-        ensure!(last["error"].is_null(), "{request:?} gives {last}");
-    }
-    Ok(last)
-}
-
 fn ordinary(what: &str) -> &'static str {
     match what {
-        "encode" => "Written",
         "envelope" | "content" | "datagram" | "openDatagram" | "sealPayload" | "respPayload" => {
             "WellFormed"
         }
         _ => "Drawn",
     }
-}
-
-/// Whether the reply is this answer. For a story only the answer's fields count, and `null` means absent.
-fn agrees(reply: &Value, answer: &Map<String, Value>, is_story: bool) -> bool {
-    let mut reply = crate::judge::without_id(reply);
-    if !is_story {
-        return reply.as_object() == Some(answer);
-    }
-    let out = reply["out"].as_array_mut().into_iter().flatten();
-    for output in out.filter_map(Value::as_object_mut) {
-        // A port chooses its own ticket numbers.
-        output.remove("ticket");
-    }
-    answer.iter().all(|(name, value)| reply[name] == *value)
 }

@@ -6,7 +6,6 @@ use serde_json::{Value, json};
 
 use super::sheet::Sheet;
 use crate::craft::*;
-use crate::profile::Addon;
 
 /// The standard examples: a packet and its frame.
 fn known() -> Vec<(Vec<u8>, Vec<u8>)> {
@@ -65,7 +64,7 @@ fn said(packets: &[impl AsRef<[u8]>]) -> Value {
 }
 
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
-    sheet.addon("stream", Addon::Stream);
+    sheet.group("stream");
     sheet.at("link-noise.md#on-a-medium", &["NLK-25"]);
     for (number, (packet, frame)) in (1..).zip(known()) {
         let (ask, is) = (of(&cat![frame, [0]]), said(&[packet]));
@@ -78,7 +77,7 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
         sheet.valid(&format!("three packets, {number}"), "Drawn", ask, is)?;
     }
     odd_streams(sheet)?;
-    sheet.addon("encode", Addon::Stream);
+    sheet.group("encode");
     for (number, (packet, frame)) in (1..).zip(known()) {
         let ask = json!({ "as": "stream", "fields": said(&[packet]) });
         let is = of(&cat![frame, [0]]);

@@ -8,7 +8,7 @@ use crate::run::Results;
 
 /// A test suite for the verdict, and one per area.
 #[must_use]
-pub fn junit(results: &Results) -> String {
+pub(crate) fn junit(results: &Results) -> String {
     let mut out = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n");
     out.push_str(&verdict_suite(&Verdict::of(results)));
     if results.lacks_link_test() {

@@ -20,10 +20,9 @@ use crate::judge::Status;
 use crate::run::Results;
 
 pub(crate) use json::{badge, json};
-pub use junit::junit;
-pub use page::page;
-pub(crate) use text::failures_with;
-pub use text::{failures, markdown};
+pub(crate) use junit::junit;
+pub(crate) use page::page;
+pub(crate) use text::{failures, markdown};
 pub(crate) use verdict::{Grade, Verdict};
 
 /// What a report says if only the conformance port was tested.

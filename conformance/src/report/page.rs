@@ -17,7 +17,7 @@ table{border-collapse:collapse}td,th{padding:.3rem .8rem;border:1px solid #8884;
 
 /// The page of any number of ports.
 #[must_use]
-pub fn page(all: &[Results]) -> String {
+pub(crate) fn page(all: &[Results]) -> String {
     let mut out = String::from(HEAD);
     out.push_str("<h1>ToM conformance</h1>\n<table><tr><th>area</th>");
     for results in all {

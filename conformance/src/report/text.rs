@@ -4,11 +4,11 @@ use std::fmt::Write as _;
 
 use super::{LINK_UNTESTED, Verdict, by_area};
 use crate::judge::{Diff, Status};
-use crate::run::{Outcome, Results};
+use crate::run::Results;
 
 /// The verdict with its reasons, and a table of areas by statuses.
 #[must_use]
-pub fn markdown(results: &Results) -> String {
+pub(crate) fn markdown(results: &Results) -> String {
     let verdict = Verdict::of(results);
     let areas = by_area(results);
     let total = |status: &Status| {
@@ -57,16 +57,7 @@ pub fn markdown(results: &Results) -> String {
 
 /// Lists up to `most` failures, each with its first difference.
 #[must_use]
-pub fn failures(results: &Results, most: usize) -> String {
-    failures_with(results, most, |_| String::new())
-}
-
-/// Like [`failures`], with further lines for each case that failed.
-pub(crate) fn failures_with(
-    results: &Results,
-    most: usize,
-    lines: impl Fn(&Outcome) -> String,
-) -> String {
+pub(crate) fn failures(results: &Results, most: usize) -> String {
     let mut out = String::new();
     let bad = |status| matches!(status, Status::Fail | Status::Xpass | Status::NonStrict);
     let mut all: Vec<_> = results
@@ -82,9 +73,6 @@ pub(crate) fn failures_with(
         out.extend(case.diff.as_ref().map(Diff::lines));
         let rules = case.rules.join(", ");
         let _ = writeln!(out, "  book     spec/src/{} {rules}", case.spec_ref);
-        if case.status == Status::Fail {
-            out.push_str(&lines(case));
-        }
     }
     if all.len() > most {
         let _ = writeln!(out, "and {} more", all.len() - most);

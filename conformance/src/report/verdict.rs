@@ -1,8 +1,7 @@
 //! What a run says of a port. It follows from the results alone. Spec: conformance, "Verdicts".
 
 use crate::judge::Status;
-use crate::profile::Asked;
-use crate::run::{Outcome, Results};
+use crate::run::Results;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Grade {
@@ -51,10 +50,7 @@ impl Verdict {
         let mut reasons = Vec::from_iter(counted.map(|(what, count)| format!("{what}: {count}")));
         let left_out = results.cases.iter().filter(|case| case.is_left_out());
         reasons.extend(left_out.map(|case| case.comment.clone()));
-        match results.profile.parse() {
-            Ok(asked) => reasons.extend(shortfalls(results, &asked)),
-            Err(why) => reasons.push(format!("the profile is unknown: {why}")),
-        }
+        reasons.extend(shortfalls(results));
         let grade = match (results.is_green(), reasons.is_empty()) {
             (false, _) => Grade::Red,
             (true, false) => Grade::Incomplete,
@@ -70,28 +66,15 @@ impl Verdict {
 }
 
 /// What was asked for and is missing, although no outcome says so.
-fn shortfalls(results: &Results, asked: &Asked) -> Vec<String> {
-    let unclaimed = results.port.unclaimed(asked).into_iter();
-    let mut missing =
-        Vec::from_iter(unclaimed.map(|name| format!("the port does not claim `{name}`")));
-    if let Some(version) = asked.version()
-        && version > results.port.claimed_version()
-    {
-        missing.push(format!(
-            "the port does not claim version {}",
-            version.name()
-        ));
+fn shortfalls(results: &Results) -> Vec<String> {
+    let mut missing = Vec::new();
+    match results.profiles()[..] {
+        [profile] if results.port.claims(profile) => {}
+        [profile] => missing.push(format!("the port does not claim `{}`", profile.name())),
+        _ => missing.push(format!("the profile {} is unknown", results.profile)),
     }
-    let has_any = |fits: fn(&Outcome) -> bool| results.cases.iter().any(fits);
     if results.cases.is_empty() {
         missing.push("no case has run".to_owned());
-    } else if asked.has_node() && !has_any(Outcome::is_left_out) && !has_any(is_long) {
-        // The functions of the module `run` play only vectors and transcripts.
-        missing.push("no network or soak test has run".to_owned());
     }
     missing
-}
-
-fn is_long(case: &Outcome) -> bool {
-    case.case.starts_with("network-") || case.case.starts_with("soak-")
 }

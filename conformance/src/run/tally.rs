@@ -1,11 +1,10 @@
 //! The outcomes of a run so far. It also records what the run leaves out, so that the verdict needs nothing else.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Instant;
 
 use super::{Hello, Outcome, Plan, Results, now};
 use crate::judge::{Diff, Status};
-use crate::profile::{Asked, Version};
 
 /// The area of the outcomes that are no cases. Each says in its comment what was left out.
 const LEFT_OUT: &str = "left out";
@@ -21,16 +20,6 @@ pub(crate) enum Support {
     Expected,
     /// The case does not apply.
     Optional,
-}
-
-impl Support {
-    pub(crate) const fn of(is_required: bool, is_optional: bool) -> Self {
-        match (is_optional, is_required) {
-            (true, _) => Self::Optional,
-            (false, true) => Self::Required,
-            (false, false) => Self::Expected,
-        }
-    }
 }
 
 impl Outcome {
@@ -68,46 +57,36 @@ impl Outcome {
 
 pub(crate) struct Tally<'a> {
     pub(crate) plan: &'a Plan<'a>,
-    pub(crate) asked: &'a Asked,
-    pub(crate) port: Hello,
+    port: Hello,
     cases: Vec<Outcome>,
     begun: Instant,
     has_failure: bool,
-    /// The profiles and add-ons of which a case has run.
-    tried: BTreeSet<&'static str>,
     /// How many cases each flag has left out.
     left_out: BTreeMap<&'static str, usize>,
 }
 
 impl<'a> Tally<'a> {
-    pub(super) const fn new(
-        plan: &'a Plan<'a>,
-        asked: &'a Asked,
-        port: Hello,
-        begun: Instant,
-    ) -> Self {
+    pub(super) const fn new(plan: &'a Plan<'a>, port: Hello, begun: Instant) -> Self {
         Self {
             plan,
-            asked,
             port,
             cases: Vec::new(),
             begun,
             has_failure: false,
-            tried: BTreeSet::new(),
             left_out: BTreeMap::new(),
         }
     }
 
-    /// The newest version whose dialogues run.
-    pub(crate) fn version(&self) -> Version {
-        self.asked.version().unwrap_or(self.port.claimed_version())
+    pub(crate) fn is_claimed(&self) -> bool {
+        self.port.claims(self.plan.profile)
     }
 
-    /// What was asked for, with its version.
-    fn profile(&self) -> String {
-        match self.asked.v2() {
-            Some(profile) => Asked::V2(profile, Some(self.version())).to_string(),
-            None => self.asked.to_string(),
+    /// That of a case which needs only what its profile requires.
+    pub(crate) fn usual_support(&self) -> Support {
+        if self.is_claimed() {
+            Support::Required
+        } else {
+            Support::Expected
         }
     }
 
@@ -140,22 +119,14 @@ impl<'a> Tally<'a> {
         self.cases.push(Outcome::left_out(case, comment));
     }
 
-    /// Adds the outcome of a case that tries these profiles and add-ons. Returns the status that counts.
-    pub(crate) fn add(
-        &mut self,
-        mut outcome: Outcome,
-        support: Support,
-        tries: &[&'static str],
-    ) -> Status {
+    /// Adds the outcome of a case. Returns the status that counts.
+    pub(crate) fn add(&mut self, mut outcome: Outcome, support: Support) -> Status {
         match (outcome.status, support, &mut outcome.diff) {
             (Status::Unsupported, Support::Required, _) => outcome.status = Status::Fail,
             (Status::Unsupported, Support::Optional, Some(diff)) => {
                 *diff = Diff::new(DOES_NOT_APPLY, &diff.expected, &diff.got);
             }
             _ => {}
-        }
-        if outcome.status != Status::Unsupported {
-            self.tried.extend(tries);
         }
         if self.plan.known.contains(&outcome.case) {
             outcome.status = of_known_failure(outcome.status);
@@ -168,25 +139,17 @@ impl<'a> Tally<'a> {
 
     pub(crate) fn finish(mut self) -> Results {
         if self.plan.only.is_some() && self.cases.is_empty() {
-            let comment = format!("--only matches no case or area of {}", self.profile());
+            let comment = format!("--only matches no case or area of {}", self.plan.profile);
             self.cases.push(Outcome::left_out("no-match", comment));
         }
         for (flag, count) in &self.left_out {
             let comment = format!("cases left out by --{flag}: {count}");
             self.cases.push(Outcome::left_out(flag, comment));
         }
-        // Otherwise the case that would have tried a name may be among those left out.
-        if self.left_out.is_empty() {
-            let names = self.asked.names().into_iter();
-            for name in names.filter(|name| !self.tried.contains(name)) {
-                let comment = format!("no case has tried what `{name}` does");
-                self.cases.push(Outcome::left_out(name, comment));
-            }
-        }
         let took = now().duration_since(self.begun);
         Results {
             suite: env!("CARGO_PKG_VERSION").to_owned(),
-            profile: self.profile(),
+            profile: self.plan.profile.to_string(),
             port: self.port,
             took_ms: u64::try_from(took.as_millis()).unwrap_or(u64::MAX),
             cases: self.cases,

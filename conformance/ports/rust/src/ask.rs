@@ -93,11 +93,6 @@ impl<'a> Ask<'a> {
     pub(crate) fn byte_strings(self, name: &str) -> Result<Vec<Vec<u8>>, Not> {
         self.list(name)?.map(|item| unhex(item.0, name)).collect()
     }
-
-    /// Numbers that fit.
-    pub(crate) fn numbers<T: TryFrom<u64>>(self, name: &str) -> Result<Vec<T>, Not> {
-        self.list(name)?.map(|item| number(item.0, name)).collect()
-    }
 }
 
 fn number<T: TryFrom<u64>>(value: &Value, name: &str) -> Result<T, Not> {

@@ -1,4 +1,4 @@
-//! Wire structures as JSON. See profiles-0.1.md, "Fields".
+//! Wire structures as JSON. Spec: conformance-member, "Fields".
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 

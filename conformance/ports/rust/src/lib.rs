@@ -6,29 +6,26 @@
 //! | `fields` | wire structures as JSON |
 //! | `encode` | JSON as wire structures |
 //! | `inspect` | requests that need no node |
-//! | `node` | a node, step by step |
-//! | `parts` | the verdict on a partly used datagram |
+//! | `node` | a sensor, a client or a bare core, step by step |
 //! | `radio` | a mesh, for the add-on of that name |
 //! | `traversal` | the add-on for NAT traversal |
-//! | `v2` | the nodes of version 0.2 |
-//! | `whole` | an engine, step by step |
+//! | `whole` | a member, which is an engine, step by step |
 
 mod ask;
 mod encode;
 mod fields;
 mod inspect;
 mod node;
-mod parts;
 mod radio;
 mod traversal;
-mod v2;
-#[cfg(feature = "engine")]
 mod whole;
 
 use serde_json::{Value, json};
+use tom_core::config::Profile;
 
 use ask::Ask;
-use node::Seat;
+use node::{Seat, setup};
+use whole::Whole;
 
 /// Why a request got no ordinary answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,25 +49,59 @@ impl From<tom_core::error::DropReason> for Not {
 /// A reply without its id.
 type Answer = Result<Value, Not>;
 
+/// The profiles and add-ons that it claims.
+const PROFILES: [&str; 10] = [
+    "sensor",
+    "client",
+    "member",
+    "stream",
+    "traversal",
+    "radio",
+    "sleep",
+    "sleeper",
+    "encounters-codec",
+    "groups-codec",
+];
+
+/// What the last `reset` has started.
+#[derive(Debug)]
+enum Running {
+    Core(Box<Seat>),
+    Whole(Box<Whole>),
+}
+
 /// Answers the requests of the suite.
 #[derive(Debug, Default)]
 pub struct Port {
-    seat: Option<Seat>,
-    #[cfg(feature = "engine")]
-    whole: Option<Box<whole::Whole>>,
+    bare: Option<Profile>,
+    node: Option<Running>,
     station: Option<radio::Station>,
 }
 
 impl Port {
+    /// A port whose `reset` starts a core outside the open network, and reads only `durable` of its `config`.
+    /// Such nodes are the peers in soak tests.
+    #[must_use]
+    pub fn bare_core(profile: Profile) -> Self {
+        Self {
+            bare: Some(profile),
+            ..Self::default()
+        }
+    }
+
     /// The answer to one line.
     #[must_use]
     pub fn answer(&mut self, line: &str) -> Value {
-        let mut asked: Value = match serde_json::from_str(line) {
-            Ok(asked) => asked,
-            Err(error) => return json!({ "id": null, "error": error.to_string() }),
-        };
-        v2::spell_out(&mut asked);
-        let mut answer = match self.reply(&Ask::new(&asked)) {
+        match serde_json::from_str(line) {
+            Ok(asked) => self.reply(&asked),
+            Err(error) => json!({ "id": null, "error": error.to_string() }),
+        }
+    }
+
+    /// The reply to a request.
+    #[must_use]
+    pub fn reply(&mut self, asked: &Value) -> Value {
+        let mut answer = match self.carry_out(Ask::new(asked)) {
             Ok(answer) => answer,
             Err(Not::Drop(drop)) => json!({ "drop": drop.code() }),
             Err(Not::Refused) => json!({ "refused": true }),
@@ -83,80 +114,57 @@ impl Port {
         answer
     }
 
-    fn seat(&mut self) -> Result<&mut Seat, Not> {
-        let seat = self.seat.as_mut();
-        seat.ok_or_else(|| Not::Unclear("there was no reset".to_owned()))
+    fn reset(&mut self, ask: Ask<'_>) -> Answer {
+        let settings = match (self.bare, ask.text("profile")?) {
+            (Some(profile), _) => {
+                setup::core(profile).durable(ask.object("config")?.is_set("durable")?)
+            }
+            (None, "sensor") => setup::core(Profile::Leaf),
+            (None, "client") => setup::client(),
+            (None, "member") => {
+                let whole = Box::new(Whole::reset(ask)?);
+                let reply = whole.public();
+                self.node = Some(Running::Whole(whole));
+                return Ok(reply);
+            }
+            (None, _) => return Err(ask::unclear("profile", "is none")),
+        };
+        let seat = Box::new(Seat::reset(ask, settings)?);
+        let reply = seat.public();
+        self.node = Some(Running::Core(seat));
+        Ok(reply)
     }
 
-    /// `None` unless the request is for a whole node.
-    #[cfg(feature = "engine")]
-    fn reply_as_whole(&mut self, ask: Ask<'_>) -> Result<Option<Value>, Not> {
-        Ok(match (ask.text("do")?, &mut self.whole) {
-            ("reset", place) if whole::Whole::is_asked_for(ask)? => {
-                self.seat = None;
-                Some(place.insert(Box::new(whole::Whole::reset(ask)?)).public())
-            }
-            ("reset", place) => {
-                *place = None;
-                None
-            }
-            ("step", Some(whole)) => Some(whole.step(ask)?),
-            ("snapshot", Some(whole)) => Some(whole.snapshot()),
-            ("restore", Some(whole)) => Some(whole.restore(ask)?),
-            _ => None,
-        })
-    }
-
-    fn reply(&mut self, ask: &Ask<'_>) -> Answer {
-        #[cfg(feature = "engine")]
-        if let Some(answer) = self.reply_as_whole(*ask)? {
-            return Ok(answer);
-        }
-        match ask.text("do")? {
-            "hello" => Ok(json!({
+    fn carry_out(&mut self, ask: Ask<'_>) -> Answer {
+        match (ask.text("do")?, &mut self.node) {
+            ("hello", _) => Ok(json!({
                 "name": "tom-core",
                 "version": env!("CARGO_PKG_VERSION"),
                 "language": "Rust",
                 "spec": "0.3",
-                "profiles": profiles(),
+                "profiles": PROFILES,
             })),
-            "inspect" if ask.text("what")? == "node" => Ok(json!({ "is": self.seat()?.tables() })),
-            "inspect" => Ok(json!({ "is": inspect::inspect(ask)? })),
-            "reset" => {
-                let seat = Seat::reset(*ask)?;
-                Ok(self.seat.insert(seat).public())
+            ("inspect", _) => Ok(json!({ "is": inspect::inspect(&ask)? })),
+            ("reset", _) => self.reset(ask),
+            ("step", Some(Running::Core(seat))) => seat.step(ask),
+            ("step", Some(Running::Whole(whole))) => whole.step(ask),
+            ("snapshot", Some(Running::Core(seat))) => Ok(seat.snapshot()),
+            ("snapshot", Some(Running::Whole(whole))) => Ok(whole.snapshot()),
+            ("restore", Some(Running::Core(seat))) => seat.restore(ask),
+            ("restore", Some(Running::Whole(whole))) => whole.restore(ask),
+            ("step" | "snapshot" | "restore", None) => {
+                Err(Not::Unclear("there was no reset".to_owned()))
             }
-            "step" => self.seat()?.step(*ask),
-            "snapshot" => Ok(self.seat()?.snapshot()),
-            "restore" => self.seat()?.restore(*ask),
-            "air" => {
+            ("air", _) => {
                 if ask.maybe("mesh").is_some() {
                     self.station = Some(radio::Station::new(ask.object("mesh")?)?);
                 }
                 let missing = || Not::Unclear("there is no mesh".to_owned());
-                self.station.as_mut().ok_or_else(missing)?.air(*ask)
+                self.station.as_mut().ok_or_else(missing)?.air(ask)
             }
-            other => Err(Not::Unclear(format!("there is no `{other}`"))),
+            (other, _) => Err(Not::Unclear(format!("there is no `{other}`"))),
         }
     }
-}
-
-/// The profiles and add-ons that it claims.
-fn profiles() -> Vec<&'static str> {
-    let of_core = "codec leaf relay full stream open custody traversal ring roles radio encounters hardening hybrid letters sleep sleeper merit sensor";
-    let of_engine = cfg!(feature = "engine").then_some([
-        "ports",
-        "groups",
-        "hybrid-node",
-        "flow-node",
-        "ports-node",
-        "client",
-        "member",
-    ]);
-    of_core
-        .split(' ')
-        .chain(of_engine.into_iter().flatten())
-        .collect()
 }
 
 /// The name of the field that contains byte `at` of an envelope or datagram. `None` if the bytes

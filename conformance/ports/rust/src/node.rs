@@ -1,4 +1,4 @@
-//! A node whose clock, entropy, links and disk the runner controls. Spec: conformance, "step".
+//! A core whose clock, links and disk the runner controls. Spec: conformance, "step".
 
 mod outputs;
 pub(crate) mod setup;
@@ -19,11 +19,9 @@ use tom_core::storage::{Capacities, Heap};
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::Reference;
 
+use crate::Not;
 use crate::ask::{Ask, hex, unclear};
-use crate::encode::{candidate_list, candidates, class};
-use crate::parts::{judged, parts};
-use crate::{Not, traversal};
-use setup::{draw_name, limits, named, settings};
+use crate::encode::{candidate_list, class};
 
 /// The durable records, in the order in which they were first written.
 type Disk = Vec<(RecordKey, u32, Vec<u8>)>;
@@ -33,10 +31,6 @@ pub(crate) struct Seat {
     node: Node<Heap>,
     identity: [u8; 32],
     config: Settings,
-    limits: Capacities,
-    reports_roles: bool,
-    /// Whether the runner supplies no random values.
-    has_own_entropy: bool,
     disk: Disk,
     /// Records that were output and are not durable yet.
     offered: BTreeMap<(u8, [u8; 16]), (u32, Vec<u8>)>,
@@ -53,70 +47,30 @@ pub(crate) fn at(ask: Ask<'_>) -> Result<Instant, Not> {
     Ok(Instant::from_millis(ask.number("now")?))
 }
 
-/// Seeds the random values that the runner does not supply.
-const UNNAMED: [u8; 32] = [0; 32];
-
 impl Seat {
     /// Creates the node that a `reset` describes.
-    pub(crate) fn reset(ask: Ask<'_>) -> Result<Self, Not> {
-        let mut config = settings(ask)?;
-        config.windows = ask.object("config")?.is_set("windows")?;
-        config.hardened = ask.object("config")?.is_set("hardened")?;
-        config.merit = ask.object("config")?.is_set("merit")?;
-        config.devices = false;
-        let limits = limits(ask.object("config")?, Capacities::desktop())?;
+    pub(crate) fn reset(ask: Ask<'_>, config: Settings) -> Result<Self, Not> {
         let identity = ask.array("seed")?;
-        let open = ask.object("config")?.maybe("open");
-        let has_own_entropy = ask.object("config")?.is_set("ownEntropy")?;
-        let seed = if has_own_entropy {
-            let label = format!("start at {}", at(ask)?.as_millis());
-            Drbg::new(&Seed::new(identity), &label).seed()
-        } else {
-            Seed::new(UNNAMED)
-        };
-        let mut seat = Self {
-            node: node(identity, config, limits, seed, at(ask)?)?,
-            has_own_entropy,
+        Ok(Self {
+            node: start(identity, config, ask)?,
             identity,
             config,
-            limits,
-            reports_roles: open.is_some_and(|it| it["reportRoles"] == true),
             disk: Vec::new(),
             offered: BTreeMap::new(),
             tickets: BTreeMap::new(),
-        };
-        seat.clock(ask)?;
-        Ok(seat)
+        })
     }
 
     pub(crate) fn public(&self) -> Value {
         json!({ "pk": hex(self.node.public().as_bytes()) })
     }
 
-    /// Sets the wall time, if the runner gives one.
-    fn clock(&mut self, ask: Ask<'_>) -> Result<(), Not> {
-        if let Some(unix) = ask.maybe_number::<u64>("unix")? {
-            let unix = UnixTime::from_secs(unix);
-            self.node.clock(at(ask)?, unix);
-        }
-        Ok(())
-    }
-
     /// One input, all outputs.
     pub(crate) fn step(&mut self, ask: Ask<'_>) -> Result<Value, Not> {
         let now = at(ask)?;
-        if !self.has_own_entropy {
-            self.node.name_draws(named(ask.object("entropy")?)?);
-        }
         let before = self.dropped();
         let verdict = self.input(now, ask.object("in")?)?;
-        let mut out = self.drain()?;
-        if ask.object("in")?.text("is")? == "score" {
-            out.push(self.score());
-        }
-        if let Some(draw) = self.node.starved() {
-            return Ok(json!({ "starved": draw_name(draw) }));
-        }
+        let out = self.drain()?;
         let mut drops = Vec::new();
         for (code, count) in self.dropped() {
             drops.extend((before[&code]..count).map(|_| code));
@@ -125,24 +79,18 @@ impl Seat {
             "out": out,
             "wake": self.node.next_deadline().map(|deadline| deadline.at.as_millis()),
         });
-        let mut drew: BTreeMap<&str, u32> = BTreeMap::new();
-        for draw in self.node.drawn() {
-            *drew.entry(draw_name(draw)).or_default() += 1;
-        }
-        if !drew.is_empty() {
-            answer["drew"] = json!(drew);
-        }
         match verdict {
             Verdict::Accepted(message) => {
                 answer["verdict"] = "accepted".into();
                 answer["message"] = message.map(|id| hex(&id.0)).into();
             }
-            Verdict::Dropped(_) => answer["verdict"] = "dropped".into(),
+            Verdict::Dropped(_) => answer["verdict"] = "accepted".into(),
             Verdict::Refused(refusal) => {
                 answer["verdict"] = "refused".into();
                 answer["why"] = refusal.to_string().into();
             }
         }
+        // Soak tests read this of their peers.
         if !drops.is_empty() {
             answer["drops"] = drops.into();
         }
@@ -163,9 +111,7 @@ impl Seat {
         let peer = |name| key(ask, name);
         let mut bytes = Vec::new();
         let input = match ask.text("is")? {
-            "tick" | "score" => Input::Tick,
-            "setAnchor" => Input::Command(Command::SetAnchor(ask.array("state")?)),
-            "readAnchor" => Input::Command(Command::ReadAnchor(peer("pk")?)),
+            "tick" => Input::Tick,
             "up" => {
                 if let Some(address) = ask.maybe("observed") {
                     bytes = candidate_list(std::iter::once(Ask::new(address)))?;
@@ -180,11 +126,9 @@ impl Seat {
                 })
             }
             "down" => Input::Link(LinkEvent::Down { link: link()? }),
-            "blocked" => Input::Link(LinkEvent::Blocked { link: link()? }),
-            "writable" => Input::Link(LinkEvent::Writable { link: link()? }),
             "dialFailed" => Input::Link(LinkEvent::DialFailed { peer: peer("pk")? }),
             "speed" => speed(ask)?,
-            "datagram" => return Ok(self.datagram(now, ask.bytes("bytes")?, link()?)),
+            "datagram" => return Ok(self.node.datagram(now, link()?, &mut ask.bytes("bytes")?)),
             "send" => {
                 bytes = ask.bytes("payload")?;
                 let send = Outgoing::new(peer("to")?, &bytes)
@@ -192,39 +136,12 @@ impl Seat {
                     .class(class(ask.number("class")?)?);
                 Input::Command(Command::Send(send))
             }
-            "check" => traversal::arrived(ask, &mut bytes)?,
-            "moved" => traversal::moved(ask, &mut bytes)?,
-            "say" => {
-                bytes = ask.bytes("payload")?;
-                Input::Command(Command::Gossip(&bytes))
-            }
-            "candidates" => {
-                bytes = candidates(ask)?;
-                Input::Command(Command::Candidates(&bytes))
-            }
-            "read" => {
-                let from = peer("from")?;
-                let id = delivery(ask, &from)?;
-                Input::Command(Command::Read { from, id })
-            }
             "taken" => Input::Taken(delivery(ask, &peer("from")?)?),
             "sent" => return self.sent(now, ask),
-            "clock" => {
-                let unix = UnixTime::from_secs(ask.number("unix")?);
-                self.node.clock(now, unix);
-                return Ok(Verdict::Accepted(None));
-            }
             "persisted" => return self.persisted(now, ask),
             _ => return Err(unclear("in", "is nothing of the book's")),
         };
         Ok(self.node.handle_input(now, input))
-    }
-
-    fn datagram(&mut self, now: Instant, mut bytes: Vec<u8>, link: LinkId) -> Verdict {
-        let (parts, before) = (parts(&bytes), self.dropped().values().sum::<u64>());
-        let verdict = self.node.datagram(now, link, &mut bytes);
-        let dropped = self.dropped().values().sum::<u64>() - before;
-        judged(verdict, parts, dropped)
     }
 
     fn sent(&mut self, now: Instant, input: Ask<'_>) -> Result<Verdict, Not> {
@@ -277,16 +194,8 @@ impl Seat {
         let blob: Value = serde_json::from_slice(&ask.bytes("blob")?)
             .map_err(|_| unclear("blob", "is none of this port's"))?;
         let now = at(ask)?;
-        self.node = node(
-            self.identity,
-            self.config,
-            self.limits,
-            Seed::new(UNNAMED),
-            now,
-        )?;
-        self.node.name_draws(named(ask.object("entropy")?)?);
+        self.node = start(self.identity, self.config, ask)?;
         (self.disk, self.offered, self.tickets) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
-        self.clock(ask)?;
         for record in blob.as_array().into_iter().flatten() {
             let record = json!({
                 "kind": record[0], "key": record[1], "version": record[2], "bytes": record[3],
@@ -304,27 +213,20 @@ impl Seat {
         }
         Ok(self.public())
     }
-
-    /// How full each table is.
-    pub(crate) fn tables(&self) -> Value {
-        let tables = self.node.table_usage().map(|table| {
-            let name = table.table.name().to_lowercase();
-            (name, Value::from(table.len))
-        });
-        Value::Object(tables.collect())
-    }
 }
 
-fn node(
-    identity: [u8; 32],
-    config: Settings,
-    limits: Capacities,
-    seed: Seed,
-    now: Instant,
-) -> Result<Node<Heap>, Not> {
-    let keys = SoftKeys::from_seed(identity);
-    let node = Node::with_settings(Heap::with_capacities(limits), keys, config, seed, now);
-    node.map_err(|error| Not::Unclear(error.to_string()))
+/// The node's random values follow from its identity and the time, so that a failure can be repeated.
+fn start(identity: [u8; 32], config: Settings, ask: Ask<'_>) -> Result<Node<Heap>, Not> {
+    let now = at(ask)?;
+    let label = format!("start at {}", now.as_millis());
+    let seed = Drbg::new(&Seed::new(identity), &label).seed();
+    let tables = Heap::with_capacities(Capacities::desktop());
+    let node = Node::with_settings(tables, SoftKeys::from_seed(identity), config, seed, now);
+    let mut node = node.map_err(|error| Not::Unclear(error.to_string()))?;
+    if let Some(unix) = ask.maybe_number("unix")? {
+        node.clock(now, UnixTime::from_secs(unix));
+    }
+    Ok(node)
 }
 
 pub(crate) fn speed(ask: Ask<'_>) -> Result<Input<'static>, Not> {

@@ -1,4 +1,4 @@
-//! A mesh whose clock, radio and node the runner controls. See profiles-0.1.md, "Radio".
+//! A mesh whose clock, radio and node the runner controls. Spec: conformance-addons, "Radio".
 
 mod sleeper;
 mod steps;

@@ -1,46 +1,16 @@
-//! The requests of the add-on `traversal`. See profiles-0.1.md, "Traversal".
+//! The requests of the add-on `traversal`. Spec: conformance-addons, "Traversal".
 
 use std::net::SocketAddr;
 
 use serde_json::{Value, json};
-use tom_core::api::{Check, Input, LinkId, SocketId};
-use tom_core::config::TraversalSettings;
 use tom_core::wire::Candidates;
 use tom_core::wire::punch::{self, Mapping, Signal};
 
-use crate::ask::{Ask, hex, unclear};
-use crate::{Answer, Not, encode, fields};
+use crate::ask::{Ask, hex};
+use crate::{Answer, fields};
 
 pub(crate) fn address(at: SocketAddr) -> Value {
     json!({ "ip": at.ip().to_string(), "port": at.port() })
-}
-
-pub(crate) fn settings(config: Ask<'_>, name: &str) -> Result<TraversalSettings, Not> {
-    let asked = config.object(name)?;
-    Ok(TraversalSettings::default()
-        .search(asked.truth("search")?)
-        .low_ports(asked.truth("lowPorts")?)
-        .relayed(asked.truth("relayed")?))
-}
-
-/// The input `check`. It borrows `bytes`.
-pub(crate) fn arrived<'a>(ask: Ask<'_>, bytes: &'a mut Vec<u8>) -> Result<Input<'a>, Not> {
-    let remote = ask.object("remote")?;
-    let ip = remote.text("ip")?.parse();
-    let ip = ip.map_err(|_| unclear("ip", "is no address"))?;
-    *bytes = ask.bytes("bytes")?;
-    Ok(Input::Check(Check {
-        socket: SocketId(ask.number("socket")?),
-        remote: SocketAddr::new(ip, remote.number("port")?),
-        bytes,
-    }))
-}
-
-/// The input `moved`. It borrows `observed`.
-pub(crate) fn moved<'a>(ask: Ask<'_>, observed: &'a mut Vec<u8>) -> Result<Input<'a>, Not> {
-    *observed = encode::candidate_list(std::iter::once(ask.object("observed")?))?;
-    let link = LinkId(ask.number("link")?);
-    Ok(Input::Moved { link, observed })
 }
 
 /// The addresses of a candidate list, and its PUNCH entry.

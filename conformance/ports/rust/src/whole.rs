@@ -1,4 +1,4 @@
-//! A whole engine behind the same requests as a core. See profiles-0.1.md, "Whole nodes".
+//! A member: the engine, by its usual recipe. Spec: conformance-member.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -42,27 +42,19 @@ impl std::fmt::Debug for Whole {
 }
 
 impl Whole {
-    /// Whether a `reset` asks for more than a core has.
-    pub(crate) fn is_asked_for(ask: Ask<'_>) -> Result<bool, Not> {
-        let config = ask.object("config")?;
-        Ok(
-            config.maybe("hybrid").is_some()
-                || config.is_set("order")?
-                || config.is_set("ports")?,
-        )
-    }
-
     pub(crate) fn reset(ask: Ask<'_>) -> Result<Self, Not> {
         let config = ask.object("config")?;
-        let policy = match config.optional("hybrid", Ask::text)? {
-            None => None,
-            Some("any") => Some(Policy::Any),
-            Some("prefer") => Some(Policy::Prefer),
-            Some("require") => Some(Policy::Require),
-            Some(_) => return Err(unclear("hybrid", "is no policy")),
+        let policy = match config.text("hybrid")? {
+            "any" => Policy::Any,
+            "prefer" => Policy::Prefer,
+            "require" => Policy::Require,
+            _ => return Err(unclear("hybrid", "is no policy")),
         };
         let mut setup = Setup::volatile().with_store(config.truth("durable")?);
-        setup.settings = setup::settings(ask)?.hybrid(policy);
+        setup.settings = setup
+            .settings
+            .open(setup::open(config)?)
+            .hybrid(Some(policy));
         setup.capacities = setup::limits(config, setup.capacities)?;
         // The runner makes the links, and finds the first one.
         setup.config.noise = None;
@@ -165,10 +157,7 @@ impl Whole {
             }
             "taken" => return Ok(engine.confirm(now, delivery(ask, &key(ask, "from")?)?)),
             "read" => {
-                let (from, id) = (
-                    key(ask, "from")?.to_string(),
-                    ask.text("message")?.repeat(2),
-                );
+                let (from, id) = (key(ask, "from")?.to_string(), ask.text("message")?);
                 let text = json!({ "do": "read", "from": from, "id": id }).to_string();
                 return Ok(engine.request_json(now, text.as_bytes()).map(drop));
             }
@@ -179,7 +168,7 @@ impl Whole {
                 let id = engine.request_json(now, text.as_bytes());
                 return Ok(id.map(|id| _ = self.numbers.insert(id, number)));
             }
-            _ => return Err(Not::Unsupported("no case gives a whole node that input")),
+            _ => return Err(Not::Unsupported("no case gives a member that input")),
         }
         Ok(Ok(()))
     }
@@ -212,9 +201,6 @@ impl Whole {
             Output::Event(Event::Message { id, state, .. }) => {
                 json!({ "is": "state", "message": hex(&id.0), "state": state.0.name() })
             }
-            Output::Event(Event::Kept { id, holders, .. }) => {
-                json!({ "is": "kept", "message": hex(&id.0), "holders": holders })
-            }
             Output::Reply { id, result, .. } => {
                 let reply: Value = serde_json::from_str(&api::to_json(&result)).ok()?;
                 json!({ "is": "reply", "number": self.numbers.remove(&id)?, "reply": reply })
@@ -242,7 +228,7 @@ impl Whole {
         json!({
             "is": "deliver", "from": hex(message.from.as_bytes()),
             "message": hex(&message.id.reference.0), "payload": hex(&message.payload),
-            "session": message.in_session, "direct": message.neighbour == message.from,
+            "session": message.in_session,
             "protection": if is_hybrid { "hybrid" } else { "classical" },
             "late": message.late, "port": self.engine.port_name(message.port),
         })

@@ -7,9 +7,8 @@ use super::{Dialogue, MOMENT, bytes};
 use crate::behaviour::{Case, HOUR, MINUTE, OrNote, SECOND, check, check_tuning, require};
 use crate::craft::neighbour::NEED;
 use crate::craft::*;
-use crate::profile::Profile;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+custody+ring+roles member";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "accounts", "member";
     duplicates_and_mail_count: "ACC-3 ACC-7 ACC-17",
     light_user_goes_first_and_keeps_its_room: "ACC-11 ACC-12 MEM-10",
     copies_without_room_count: "ACC-3 ACC-17",
@@ -19,21 +18,9 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+cust
     account_outlives_a_restart_and_fades: "ACC-3 ACC-5 ACC-6 ACC-8 ACC-9 ACC-11 ACC-17 ACC-23 ACC-24",
     lone_copy_leaves_before_a_backlog: "ACC-12",
     holding_mail_may_raise_an_allowance: "ACC-28",
-};
-
-/// No peer sees a score.
-pub(super) const SCORE_CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+custody+ring+roles";
-    standing_takes_one_voice_from_each_block: "ACC-14",
-};
-
-pub(super) const OVERLOAD_CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+custody+ring+roles+flow-node member";
     flooding_block_gets_no_answers: "ACC-26",
     newcomer_gets_past_a_flood: "ACC-25",
     crowded_relay_answers_no_newcomer: "ACC-27",
-};
-
-/// Version 0.1 has transcripts for these.
-pub(super) const MEMBER_CASES: &[Case<Dialogue>] = cases! { "accounts", "member";
     debt_of_a_block_fades: "ACC-5",
     many_blocks_lose_before_a_node: "ACC-24",
 };
@@ -49,10 +36,8 @@ const SHORT: usize = 128;
 
 fn start(d: &mut Dialogue, config: Value) -> Result<()> {
     let open = json!({ "wanted": 2, "most": 16, "custody": 1_024 });
-    d.node.start(
-        Profile::Full,
-        with(json!({ "durable": true, "open": open }), config),
-    )?;
+    d.node
+        .start(with(json!({ "durable": true, "open": open }), config))?;
     add_neighbour(d, "11.0.0.1").map(drop)
 }
 
@@ -422,25 +407,8 @@ fn account_outlives_a_restart_and_fades(d: &mut Dialogue) -> Result<()> {
     )
 }
 
-fn standing_takes_one_voice_from_each_block(d: &mut Dialogue) -> Result<()> {
-    start(d, Value::Null)?;
-    let vitals = |standing| frame(VITALS, &[standing, 0, 255, 255, 255]);
-    let honest = add_neighbour(d, "11.0.1.1")?;
-    d.datagram(RECIPIENT, &vitals(90))?;
-    d.datagram(honest, &vitals(80))?;
-    for host in 1..=4 {
-        let liar = add_neighbour(d, &format!("11.0.2.{host}"))?;
-        d.datagram(liar, &vitals(1))?;
-        let passer_by = d.add_peer(&format!("11.1.{host}.1"), FEATURES)?;
-        d.datagram(passer_by, &vitals(1))?;
-    }
-    d.node.feed(json!({ "is": "score" }))?;
-    let is_median = d.node.outputs("score").any(|it| it["standing"] == 80);
-    check("ACC-14", is_median, "the median of the neighbours' blocks").or_note(&mut d.node)
-}
-
 fn start_blocked(d: &mut Dialogue) -> Result<()> {
-    start(d, json!({ "windows": true, "limits": { "forwards": 256 } }))?;
+    start(d, json!({ "limits": { "forwards": 256 } }))?;
     d.link_is(RECIPIENT, "blocked")
 }
 
@@ -456,7 +424,7 @@ fn flooding_block_gets_no_answers(d: &mut Dialogue) -> Result<()> {
     let flooder = add_neighbour(d, "11.0.1.1")?;
     let next_door = add_neighbour(d, "11.0.1.2")?;
     let bystander = add_neighbour(d, "11.0.2.1")?;
-    forward(d, flooder, d.node.tuned(400, 1_600), SHORT)?;
+    forward(d, flooder, 1_600, SHORT)?;
     check(
         "ACC-26",
         !gets_an_answer(d, next_door)?,
@@ -479,14 +447,13 @@ fn newcomer_gets_past_a_flood(d: &mut Dialogue) -> Result<()> {
     start_blocked(d)?;
     let mut flooders = Vec::new();
     // Whatever the overload rate, no flooder may be a newcomer itself when the overload begins.
-    let (at_first, later) = d.node.tuned((50, 0), (1, 200));
     for block in 1..=8 {
         let flooder = add_neighbour(d, &format!("11.0.{block}.1"))?;
-        forward(d, flooder, at_first, SHORT)?;
+        forward(d, flooder, 1, SHORT)?;
         flooders.push(flooder);
     }
     for flooder in flooders {
-        forward(d, flooder, later, SHORT)?;
+        forward(d, flooder, 200, SHORT)?;
     }
     let newcomer = add_neighbour(d, "11.1.0.1")?;
     forward(d, newcomer, 1, 4 * SHORT)?;

@@ -9,7 +9,7 @@ use super::{ANN, BEN, BYTES, DAY_S, Dialogue, PAD, SKEW_S, bytes};
 use crate::behaviour::{Case, MINUTE, SECOND, check, require};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "answers", "sensor client member", since V0_3;
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "answers", "sensor client member";
     ack_follows_the_newest_copy: "DLV-21 LNK-17",
     first_ack_also_takes_a_direct_link: "DLV-21",
     each_has_its_header_and_is_sent_once: "DLV-14 ENV-4 ENV-16 ENV-17 ENV-18",
@@ -18,7 +18,7 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "answers", "sensor client m
     data_that_expires_too_late_gets_none: "ENV-23",
 };
 
-pub(super) const OPEN_CASES: &[Case<Dialogue>] = cases! { "answers", "client member", since V0_3;
+pub(super) const OPEN_CASES: &[Case<Dialogue>] = cases! { "answers", "client member";
     hello_pause_grows: "OVL-26",
 };
 

@@ -11,7 +11,7 @@ use super::{ANN, BEN, Dialogue, Heard};
 use crate::behaviour::{Case, OrNote, SECOND, check};
 use crate::craft::{hex, with};
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "caller", "full+ports-node member";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "caller", "member";
     calls_are_numbered_from_the_token: "SRV-3 SRV-5 STR-2 STR-3 STR-5 STR-9",
     token_that_was_lost_earlier_is_replaced: "STR-3 STR-5 STR-7",
     call_that_may_have_run_is_unknown: "SRV-3 SRV-4 SRV-5 STR-7",
@@ -61,8 +61,8 @@ fn give_tokens(d: &mut Dialogue, providers: &[usize], given: u64, ms: u64) -> Re
 /// Starts a call, which Ann gets. Returns the request's number and the stream.
 fn call(d: &mut Dialogue, providers: &[usize], options: Value) -> Result<(u64, u64)> {
     let number = d.request(with(call_request(d, providers)?, options))?;
-    // A node may ask its providers in any order, and in version 0.2 at any pace.
-    for _ in 0..d.node.tuned(20, 100) {
+    // A node may ask its providers in any order, and at any pace.
+    for _ in 0..100 {
         give_tokens(d, &[ANN], FIRST_TOKEN, 50)?;
         if let Some(open) = d.frames(ANN, OPEN)?.pop() {
             return Ok((number, open.stream()));

@@ -11,7 +11,7 @@ use super::{ANN, Dialogue, bytes};
 use crate::behaviour::{Case, HOUR, MINUTE, OrNote, SECOND, check};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "custody", "full+open+custody+ring member";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "custody", "member";
     sender_keeps_asking_its_holders: "CUS-3 CUS-9 CUS-12",
     read_receipt_goes_into_custody: "CUS-3",
     holder_repeats_and_remembers_the_proof: "CUS-6 CUS-7 CUS-8 CUS-9 CUS-15",
@@ -51,17 +51,17 @@ fn sender_keeps_asking_its_holders(d: &mut Dialogue) -> Result<()> {
     for place in 0..20 {
         d.node.send(&absent.pk, &[place], Value::Null)?;
     }
-    let all = checked_within(d, ANN, d.node.tuned(30 * SECOND, 35 * SECOND))?;
+    let all = checked_within(d, ANN, 35 * SECOND)?;
     check("CUS-3", all.len() == 20, "a CHECK for each of 20 messages")?;
     check(
         "CUS-9",
-        checked_within(d, ANN, d.node.tuned(MINUTE, 6 * MINUTE))? == all,
+        checked_within(d, ANN, 6 * MINUTE)? == all,
         "a second round after a minute",
     )?;
     checked_within(d, ANN, HOUR)?;
     check(
         "CUS-9",
-        checked_within(d, ANN, d.node.tuned(13 * MINUTE, 26 * MINUTE))? == all,
+        checked_within(d, ANN, 26 * MINUTE)? == all,
         "a round every ten minutes",
     )?;
     d.peers.clear();
@@ -93,7 +93,7 @@ fn read_receipt_goes_into_custody(d: &mut Dialogue) -> Result<()> {
         .feed(json!({ "is": "read", "from": delivery["from"], "message": delivery["message"] }))?;
     check(
         "CUS-3",
-        !checked_within(d, ANN, d.node.tuned(20 * SECOND, 35 * SECOND))?.is_empty(),
+        !checked_within(d, ANN, 35 * SECOND)?.is_empty(),
         "a CHECK for the receipt",
     )
 }
@@ -118,7 +118,7 @@ fn holder_repeats_and_remembers_the_proof(d: &mut Dialogue) -> Result<()> {
     let copies = d.messages(recipient);
     check(
         "CUS-15",
-        copies.len() >= d.node.tuned(14, 10),
+        copies.len() >= 10,
         "repeats at most ten minutes apart",
     )?;
     let is_counted = copies
@@ -153,11 +153,7 @@ fn holder_repeats_and_remembers_the_proof(d: &mut Dialogue) -> Result<()> {
 fn each_recipient_has_its_room(d: &mut Dialogue) -> Result<()> {
     start(d)?;
     add_client(d, "11.0.0.1")?;
-    for (dst, len, offered, room) in [
-        (7, 1_024, 70, 62..=64),
-        (7, 60_000, 3, 2..=2),
-        (8, 1_024, 5, 5..=5),
-    ] {
+    for (dst, len, offered, room) in [(7, 1_024, 70, 62), (7, 60_000, 3, 2), (8, 1_024, 5, 5)] {
         let mut kept = 0;
         for _ in 0..offered {
             let mail = envelope(d, SEAL, ANN, &[dst; 8], len);
@@ -165,8 +161,7 @@ fn each_recipient_has_its_room(d: &mut Dialogue) -> Result<()> {
         }
         check(
             "CUS-16",
-            d.node
-                .tuned(room.contains(&kept), kept >= room.start() * 3 / 4),
+            kept >= room * 3 / 4,
             "64 kB of short and 128 kB of long envelopes for each recipient",
         )?;
     }

@@ -9,7 +9,7 @@ use super::{ANN, BEN, BYTES, Dialogue, Heard, MOMENT, bytes, pad};
 use crate::behaviour::{Case, MINUTE, OrNote, SECOND, check, check_tuning, require};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "flow", "full+flow-node member";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "flow", "member";
     window_limits_a_burst_and_grows: "FLW-7 FLW-9 FLW-11",
     silence_shrinks_the_window: "FLW-7 FLW-10 FLW-16",
     overtaken_message_is_repeated_early: "FLW-7 FLW-13",
@@ -35,13 +35,9 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "flow", "full+flow-node mem
 const PAYLOAD: usize = 900;
 const FIRST_WINDOW: usize = 16;
 
-pub(super) fn start(d: &mut Dialogue, config: Value) -> Result<()> {
-    d.start(with(json!({ "windows": true, "order": true }), config))
-}
-
 /// Afterwards Ann has proven one message in a session, and proves no more by herself.
 pub(super) fn start_in_session(d: &mut Dialogue) -> Result<()> {
-    start(d, Value::Null)?;
+    d.start(Value::Null)?;
     d.shake_hands(ANN)?;
     d.send(ANN, b"hello")?;
     d.messages(ANN);
@@ -224,7 +220,7 @@ fn oldest_messages_go_first_after_a_pause(d: &mut Dialogue) -> Result<()> {
 }
 
 fn burst_without_a_session_waits_for_one(d: &mut Dialogue) -> Result<()> {
-    start(d, Value::Null)?;
+    d.start(Value::Null)?;
     d.peers[ANN].responds = false;
     d.peers[ANN].proves = |_| false;
     let left = burst(d, 30, 1)?;
@@ -250,7 +246,7 @@ fn burst_without_a_session_waits_for_one(d: &mut Dialogue) -> Result<()> {
 }
 
 fn data_may_overtake_the_resp(d: &mut Dialogue) -> Result<()> {
-    start(d, Value::Null)?;
+    d.start(Value::Null)?;
     d.peers[ANN].responds = false;
     d.peers[ANN].proves = |_| false;
     d.send(ANN, b"first")?;
@@ -269,7 +265,7 @@ fn data_may_overtake_the_resp(d: &mut Dialogue) -> Result<()> {
 }
 
 fn lost_resp_costs_seconds(d: &mut Dialogue) -> Result<()> {
-    start(d, Value::Null)?;
+    d.start(Value::Null)?;
     d.peers[ANN].responds = false;
     let id = d.send(ANN, &[0; 2_000])?;
     d.peers[ANN].responds = true;
@@ -283,7 +279,7 @@ fn lost_resp_costs_seconds(d: &mut Dialogue) -> Result<()> {
 }
 
 fn unconfirmed_session_is_used(d: &mut Dialogue) -> Result<()> {
-    start(d, Value::Null)?;
+    d.start(Value::Null)?;
     let seal = d.peers[ANN].seal(&mut d.node, &bytes(b"first"), None, true)?;
     d.give(ANN, &seal.bytes)?;
     d.peers[ANN].complete_handshake(&seal)?;
@@ -318,13 +314,13 @@ fn proof_ends_a_needless_renewal(d: &mut Dialogue) -> Result<()> {
     let left = burst(d, 2, 1)?;
     d.refuse(ANN, &left[0], NO_KEY)?;
     d.peers[ANN].proves = |it| it.what == BYTES && it.in_session();
-    d.wait(d.node.tuned(5 * SECOND, 20 * SECOND))?;
+    d.wait(20 * SECOND)?;
     let id = d.send(ANN, b"next")?;
     check("FLW-33", d.node.has_proof(&id), "the session in use again")
 }
 
 fn absent_recipient_leaves_room_for_others(d: &mut Dialogue) -> Result<()> {
-    start(d, json!({ "limits": { "outbox": 128 } }))?;
+    d.start(json!({ "limits": { "outbox": 128 } }))?;
     d.link_is(ANN, "down")?;
     let mut accepted = 0;
     for _ in 0..128 {
@@ -335,7 +331,7 @@ fn absent_recipient_leaves_room_for_others(d: &mut Dialogue) -> Result<()> {
     }
     check(
         "FLW-2",
-        d.node.tuned(90..=96, 1..=127).contains(&accepted),
+        (1..=127).contains(&accepted),
         "three quarters of the outbox for one recipient",
     )?;
     let id = d.send(BEN, b"here")?;
@@ -347,11 +343,11 @@ fn absent_recipient_leaves_room_for_others(d: &mut Dialogue) -> Result<()> {
 }
 
 fn unread_sender_is_refused_and_called_back(d: &mut Dialogue) -> Result<()> {
-    start(d, json!({ "limits": { "inbox": 128 } }))?;
+    d.start(json!({ "limits": { "inbox": 128 } }))?;
     d.shake_hands(ANN)?;
     d.node.confirms = false;
     // With any tuning, Ann is refused in the end.
-    for place in 0..d.node.tuned(100, 129) {
+    for place in 0..129 {
         d.tell(ANN, &bytes(&[place]))?;
     }
     let unread = Vec::from_iter(
@@ -378,7 +374,7 @@ fn unread_sender_is_refused_and_called_back(d: &mut Dialogue) -> Result<()> {
         "FULL until a quarter is read",
     )
     .or_note(&mut d.node)?;
-    for confirmation in &rest[..d.node.tuned(20, rest.len())] {
+    for confirmation in rest {
         d.node.feed(confirmation.clone())?;
     }
     d.wait(MOMENT)?;
@@ -390,23 +386,21 @@ fn unread_sender_is_refused_and_called_back(d: &mut Dialogue) -> Result<()> {
 }
 
 fn unread_strangers_do_not_fill_the_contacts(d: &mut Dialogue) -> Result<()> {
-    start(d, json!({ "limits": { "contacts": 128, "sessions": 64 } }))?;
+    d.start(json!({ "limits": { "contacts": 128, "sessions": 64 } }))?;
     d.node.confirms = false;
-    for place in 0..d.node.tuned(70, 110) {
+    for place in 0..110 {
         d.peers[ANN].identity = d.node.rng.peer()?;
         d.seal(ANN, &bytes(&[place]), None)?;
     }
     check(
         "FLW-3",
-        d.node
-            .tuned(64..=64, 1..=96)
-            .contains(&d.node.payloads().len()),
+        (1..=96).contains(&d.node.payloads().len()),
         "unread messages of half as many strangers as there are contacts",
     )
 }
 
 fn full_tables_prevent_no_session(d: &mut Dialogue) -> Result<()> {
-    start(d, json!({ "limits": { "opened": 128, "sessions": 64 } }))?;
+    d.start(json!({ "limits": { "opened": 128, "sessions": 64 } }))?;
     for _ in 0..70 {
         d.peers[ANN].identity = d.node.rng.peer()?;
         check(

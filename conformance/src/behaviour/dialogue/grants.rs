@@ -10,7 +10,7 @@ use super::{ANN, BEN, Dialogue, PORT};
 use crate::behaviour::{Case, MINUTE, SECOND, check, require};
 use crate::craft::{Peer, cat, flipped, hex, inspect, unhex, with};
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "grants", "full+ports-node member";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "grants", "member";
     only_a_valid_grant_opens: "SRV-1 SRV-6 SRV-7 SRV-16",
     expiry_ends_a_stream: "SRV-7 SRV-8",
     revocation_covers_what_was_passed_on: "SRV-7 SRV-8",

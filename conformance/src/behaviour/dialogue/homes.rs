@@ -8,7 +8,7 @@ use crate::behaviour::{Case, MINUTE, SECOND, check, check_always, require};
 use crate::craft::neighbour::{ASK, BYE, NEED, NO, YES};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "homes", "client", since V0_3;
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "homes", "client";
     unanswered_need_is_repeated_and_then_paused: "OVL-33",
     refusal_is_respected_but_not_for_ever: "OVL-33 RNG-13 RNG-34",
     links_stands_for_yes: "RNG-18",

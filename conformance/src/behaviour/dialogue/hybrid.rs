@@ -8,7 +8,7 @@ use super::{ANN, ASKS, BEN, BYTES, Dialogue, Heard, MARK, MOMENT, bytes, pad};
 use crate::behaviour::{Case, DAY, HOUR, MINUTE, OrNote, SECOND, check, require};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "hybrid", "full+hybrid-node member";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "hybrid", "member";
     first_message_waits_for_a_key: "HYB-1 HYB-3 HYB-6 HYB-8 HYB-9 HYB-12 HYB-17",
     answerer_reports_the_true_protection: "HYB-2 HYB-4 HYB-5 HYB-6 HYB-8 HYB-10 HYB-17 HYB-21 HYB-26",
     volatile_node_promises_nothing: "HYB-4 HYB-5 HYB-6 HYB-17",
@@ -37,9 +37,6 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "hybrid", "full+hybrid-node
     unconfirmed_key_lapses: "HYB-3 HYB-6 HYB-9 HYB-10 HYB-15",
     new_key_takes_mail_out_of_a_queue: "HYB-4 HYB-5 HYB-12",
     each_asker_has_its_own_secret: "HYB-4 HYB-5 HYB-6 HYB-18",
-};
-
-pub(super) const CUSTODY_CASES: &[Case<Dialogue>] = cases! { "hybrid", "full+open+custody+ring+hybrid-node member";
     pin_replaces_classical_mail: "CUS-3 HYB-12",
     mail_waits_for_its_key_to_be_confirmed: "HYB-16",
 };
@@ -172,7 +169,7 @@ fn is_pinned(d: &mut Dialogue) -> Result<bool> {
 fn deny_key(d: &mut Dialogue, proves: fn(&Heard) -> bool) -> Result<()> {
     d.peers[ANN].responds = false;
     d.peers[ANN].proves = proves;
-    d.wait(d.node.tuned(SECOND, MINUTE + SECOND))?;
+    d.wait(MINUTE + SECOND)?;
     d.send(ANN, b"secret")?;
     let seal = require("HYB-9", d.messages(ANN).pop(), "a message")?;
     d.refuse(ANN, &seal, NO_KEY)?;
@@ -194,7 +191,7 @@ fn first_message_waits_for_a_key(d: &mut Dialogue) -> Result<()> {
         question.sealed.expiry.abs_diff(d.node.unix() + 60) <= 1,
         "a life of 60 s",
     )?;
-    d.wait(d.node.tuned(3 * SECOND, 2_200))?;
+    d.wait(2_200)?;
     check(
         "HYB-3",
         !d.take(ANN, Heard::is_question).is_empty(),
@@ -328,7 +325,7 @@ fn silent_peer_gets_a_marked_copy_later(d: &mut Dialogue) -> Result<()> {
     d.peers[ANN].responds = false;
     d.peers[ANN].proves = |it| it.is_pad(b"kem<");
     d.send(ANN, b"first")?;
-    d.wait(d.node.tuned(4_500, 2_500))?;
+    d.wait(2_500)?;
     check("HYB-9", d.messages(ANN).is_empty(), "a wait of 5 s")?;
     d.wait_for(SECOND, MINUTE, |d| {
         d.peers[ANN].heard.iter().any(|it| it.what == BYTES)
@@ -487,7 +484,7 @@ fn silence_causes_one_question(d: &mut Dialogue) -> Result<()> {
     d.wait(9 * MINUTE)?;
     check(
         "HYB-15",
-        d.node.tuned(1..=1, 1..=9).contains(&questions(d).len()),
+        (1..=9).contains(&questions(d).len()),
         "one question in ten minutes",
     )?;
     check("HYB-15", came_under(d, Some(&key)), "the key to stay")
@@ -498,10 +495,10 @@ fn old_key_serves_until_a_new_one_is_confirmed(d: &mut Dialogue) -> Result<()> {
     let old = exchange(d, KEEPS)?;
     d.peers[ANN].responds = false;
     d.peers[ANN].proves = |it| it.what == BYTES;
-    d.restart_after(d.node.tuned(22 * HOUR, HOUR / 2))?;
+    d.restart_after(HOUR / 2)?;
     d.send(ANN, b"first")?;
     check("HYB-13", questions(d).is_empty(), "no question before 23 h")?;
-    for pause in [d.node.tuned(HOUR + MINUTE, 30 * DAY), 30 * DAY] {
+    for pause in [30 * DAY, 30 * DAY] {
         d.messages(ANN);
         d.restart_after(pause)?;
         d.send(ANN, b"second")?;
@@ -602,7 +599,7 @@ fn seal_waits_for_its_ciphertext(d: &mut Dialogue) -> Result<()> {
         "NO_KEY after 2 s",
     )?;
     let early = d.seal(ANN, &bytes(b"early"), Some(&offer.key))?;
-    d.wait(d.node.tuned(SECOND, 500))?;
+    d.wait(500)?;
     finish(d, &offer)?;
     check(
         "HYB-25",
@@ -766,7 +763,7 @@ fn policy_and_mark_outlive_a_restart(d: &mut Dialogue) -> Result<()> {
     d.peers[ANN].proves = |_| false;
     d.send(ANN, b"plain")?;
     d.submit(ANN, b"secret", json!({ "requireHybrid": true }))?;
-    d.wait(d.node.tuned(10 * SECOND, MINUTE + SECOND))?;
+    d.wait(MINUTE + SECOND)?;
     d.link_is(ANN, "down")?;
     d.restart_after(SECOND)?;
     d.wait(20 * SECOND)?;

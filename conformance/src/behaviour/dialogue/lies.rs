@@ -1,4 +1,4 @@
-//! Answers that are well formed, but forged, late or misleading. Spec: conformance, "Version 0.3".
+//! Answers that are well formed, but forged, late or misleading. Spec: conformance, "Dialogues".
 
 use anyhow::Result;
 use serde_json::Value;
@@ -11,7 +11,7 @@ use super::{ANN, BEN, Dialogue, MOMENT, open};
 use crate::behaviour::{Case, MINUTE, OrNote, SECOND, check, check_tuning, require};
 use crate::craft::*;
 
-pub(super) const CLIENT_CASES: &[Case<Dialogue>] = cases! { "lies", "client", since V0_3;
+pub(super) const CLIENT_CASES: &[Case<Dialogue>] = cases! { "lies", "client";
     only_the_awaited_reply_counts: "RNG-7 RNG-25",
     relay_cannot_name_a_private_address: "RNG-5",
     unusable_member_is_not_dialled: "IDN-1",
@@ -19,11 +19,11 @@ pub(super) const CLIENT_CASES: &[Case<Dialogue>] = cases! { "lies", "client", si
     members_out_of_range_are_not_dialled: "RNG-2",
 };
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "lies", "sensor member", since V0_3;
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "lies", "sensor member";
     forged_resp_starts_no_session: "DLV-1 SES-4",
 };
 
-pub(super) const MEMBER_CASES: &[Case<Dialogue>] = cases! { "lies", "member", since V0_3;
+pub(super) const MEMBER_CASES: &[Case<Dialogue>] = cases! { "lies", "member";
     forged_peer_record_is_not_passed_on: "OVL-6 OVL-7",
 };
 

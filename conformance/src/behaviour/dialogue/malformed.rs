@@ -1,4 +1,4 @@
-//! Frames and contents that are cut off, or have false lengths and counts. Spec: conformance, "Version 0.3".
+//! Frames and contents that are cut off, or have false lengths and counts. Spec: conformance, "Dialogues".
 
 use std::net::IpAddr;
 
@@ -12,9 +12,9 @@ use super::{ANN, ASKS, BYTES, Dialogue, ORIG, bytes, pad};
 use crate::behaviour::{Case, SECOND, check};
 use crate::craft::neighbour::YES;
 use crate::craft::*;
-use crate::profile::ProfileV2;
+use crate::profile::Profile;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "malformed", "sensor client member", since V0_3;
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "malformed", "sensor client member";
     link_frames_do_no_harm: "CON-7 DRP-4 LNK-4 LNK-7",
     envelopes_do_no_harm: "CON-7 DRP-4 LNK-13",
     request_gets_no_answer: "CON-5 LNK-7 LNK-29",
@@ -24,7 +24,7 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "malformed", "sensor client
     frames_beside_it_are_used: "LNK-3 LNK-4",
 };
 
-pub(super) const RING_CASES: &[Case<Dialogue>] = cases! { "malformed", "client member", since V0_3;
+pub(super) const RING_CASES: &[Case<Dialogue>] = cases! { "malformed", "client member";
     ring_frames_do_no_harm: "CON-7 DRP-4 RNG-2",
 };
 
@@ -70,7 +70,7 @@ pub(super) fn members(entries: &[(Vec<u8>, Vec<&str>)]) -> Result<Vec<Field>> {
 
 /// Returns the neighbour that sends the frames.
 fn start(d: &mut Dialogue) -> Result<usize> {
-    if d.node.v2() != Some(ProfileV2::Sensor) {
+    if d.node.profile != Profile::Sensor {
         return d.start_in_open_network();
     }
     d.start_behind_relays()?;

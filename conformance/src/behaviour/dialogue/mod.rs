@@ -37,7 +37,6 @@ use serde_json::{Value, json};
 
 use super::{Case, Node, SECOND, Setting, check};
 use crate::craft::*;
-use crate::profile::Profile;
 use peer::{Heard, ScriptedPeer};
 use relays::Relays;
 
@@ -96,14 +95,9 @@ impl Setting for Dialogue {
         open::CASES,
         custody::CASES,
         accounts::CASES,
-        accounts::SCORE_CASES,
-        accounts::OVERLOAD_CASES,
-        accounts::MEMBER_CASES,
         hybrid::CASES,
-        hybrid::CUSTODY_CASES,
         flow::CASES,
         order::CASES,
-        order::SENDERS_CASES,
         ports::CASES,
         provider::CASES,
         caller::CASES,
@@ -147,10 +141,10 @@ impl Setting for Dialogue {
 }
 
 impl Dialogue {
-    /// Starts a hardened, durable node outside the open network, with links to Ann and Ben.
+    /// Starts a durable node outside the open network, with links to Ann and Ben.
     fn start(&mut self, config: Value) -> Result<()> {
-        let usual = json!({ "hardened": true, "durable": true });
-        self.node.start(Profile::Full, with(usual, config))?;
+        let usual = json!({ "durable": true });
+        self.node.start(with(usual, config))?;
         self.add_peer("11.0.0.1", 0)?;
         self.add_peer("11.0.1.1", 0)?;
         Ok(())
@@ -236,14 +230,14 @@ impl Dialogue {
         self.relink_relays()
     }
 
-    /// Waits as long as the reference needs. In version 0.2 it goes on, up to the bound, until something has happened.
+    /// Waits as long as the reference needs, and then goes on, up to the bound, until something has happened.
     fn wait_for(
         &mut self,
         reference: u64,
         bound: u64,
         has_happened: impl Fn(&Self) -> bool,
     ) -> Result<()> {
-        let end = self.node.now + self.node.tuned(reference, bound);
+        let end = self.node.now + bound;
         self.wait(reference)?;
         while self.node.now < end && !has_happened(self) {
             self.wait(MOMENT)?;

@@ -1,4 +1,4 @@
-//! What a node of version 0.2 answers its neighbours. Spec: link; overlay.
+//! What a node answers its neighbours. Spec: link; overlay.
 
 use anyhow::Result;
 use serde_json::json;

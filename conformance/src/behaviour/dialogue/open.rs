@@ -9,9 +9,8 @@ use super::{ANN, Dialogue, bytes};
 use crate::behaviour::{Case, HOUR, MINUTE, OrNote, SECOND, check, require};
 use crate::craft::neighbour::{BYE, NEED};
 use crate::craft::*;
-use crate::profile::Profile;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "open", "full+open+custody+ring member";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "open", "member";
     lists_are_mended_and_kept_true: "RNG-17 RNG-18",
     only_a_stranger_shows_that_it_serves: "OVL-12 OVL-21",
     prekeys_follow_each_other: "PRE-6 PRE-8 PRE-10",
@@ -29,8 +28,7 @@ const RESEND: u8 = 4;
 
 pub(super) fn start(d: &mut Dialogue) -> Result<()> {
     let open = json!({ "wanted": 5, "most": 16, "custody": 4_096, "prekeys": true });
-    d.node
-        .start(Profile::Full, json!({ "durable": true, "open": open }))
+    d.node.start(json!({ "durable": true, "open": open }))
 }
 
 /// The prekey in the peer record with which the node greets a new link.
@@ -303,7 +301,7 @@ fn dead_link_is_closed_under_steady_traffic(d: &mut Dialogue) -> Result<()> {
     let (dead, alive) = (add_client(d, "11.0.1.1")?, add_client(d, "11.0.2.1")?);
     d.wait(MINUTE)?;
     d.peers[dead].answers_pings = false;
-    for peer in [dead, alive].repeat(d.node.tuned(24, 48)) {
+    for peer in [dead, alive].repeat(48) {
         let dst = d.peers[peer].identity.handle.clone();
         let copy = envelope(d, DATA, ANN, &dst, 64);
         d.datagram(ANN, &framed(&copy))?;

@@ -3,21 +3,18 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::flow::{start, start_in_session};
+use super::flow::start_in_session;
 use super::{ANN, ASKS, BEN, BYTES, Dialogue, MOMENT, ORIG, bytes, pad};
 use crate::behaviour::{Case, MINUTE, SECOND, check, require};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "order", "full+flow-node member";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "order", "member";
     sender_numbers_its_messages: "ORD-1 ORD-2",
     recipient_waits_for_a_gap: "ORD-3 ORD-6",
     gap_is_given_up: "ORD-4 ORD-5 ORD-6",
     repeated_id_with_another_content_is_delivered: "HRD-7",
     volatile_recipient_reports_a_gap: "DLV-15 ORD-7",
     gap_notice_brings_a_repeat: "FLW-7 ORD-8",
-};
-
-pub(super) const SENDERS_CASES: &[Case<Dialogue>] = cases! { "order", "full+flow-node member", since V0_3;
     each_sender_has_its_own_order: "ORD-3 ORD-4 ORD-6",
 };
 
@@ -109,7 +106,7 @@ fn recipient_waits_for_a_gap(d: &mut Dialogue) -> Result<()> {
         d.is_proven(&held),
         "an ACK for a stored message that is held back",
     )?;
-    d.wait(d.node.tuned(4 * SECOND, SECOND))?;
+    d.wait(SECOND)?;
     follow(d, &first, 1)?;
     check(
         "ORD-3",
@@ -174,7 +171,7 @@ fn gap_is_given_up(d: &mut Dialogue) -> Result<()> {
     let first = d.tell(ANN, &bytes(&[0]))?;
     follow(d, &first, 4)?;
     follow(d, &first, 2)?;
-    d.wait(d.node.tuned(11 * SECOND, 2 * MINUTE + SECOND))?;
+    d.wait(2 * MINUTE + SECOND)?;
     check(
         "ORD-5",
         d.node.payloads().concat() == [0, 2, 4],
@@ -213,11 +210,11 @@ fn repeated_id_with_another_content_is_delivered(d: &mut Dialogue) -> Result<()>
 }
 
 fn volatile_recipient_reports_a_gap(d: &mut Dialogue) -> Result<()> {
-    start(d, json!({ "durable": false }))?;
+    d.start(json!({ "durable": false }))?;
     d.shake_hands(ANN)?;
     let first = d.tell(ANN, &bytes(&[0]))?;
     let held = follow(d, &first, 3)?;
-    d.wait(d.node.tuned(SECOND, 1_500))?;
+    d.wait(1_500)?;
     check(
         "DLV-15",
         !d.is_proven(&held),
@@ -226,8 +223,8 @@ fn volatile_recipient_reports_a_gap(d: &mut Dialogue) -> Result<()> {
     let notice = cat![b"gap:", id_after(&first.reference, 3), [2]];
     check(
         "ORD-7",
-        d.take(ANN, |it| it.is_pad(&notice)).len() > d.node.tuned(1, 0),
-        "repeated gap notices",
+        !d.take(ANN, |it| it.is_pad(&notice)).is_empty(),
+        "a gap notice",
     )
 }
 

@@ -50,16 +50,6 @@ impl Heard {
     }
 }
 
-/// How a peer chooses its session ids.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Sid {
-    Random,
-    /// The same one as any other such peer.
-    Fixed,
-    /// As a hardened node does, so its sessions are bound.
-    Binding,
-}
-
 struct OwnSession {
     session: Session,
     own_sid: Value,
@@ -74,7 +64,6 @@ pub(super) struct ScriptedPeer {
     pub(super) ip: String,
     pub(super) features: u32,
     pub(super) forwards: bool,
-    pub(super) sid: Sid,
     pub(super) link: u32,
     pub(super) proves: fn(&Heard) -> bool,
     /// Whether its RESPs reach the node.
@@ -106,7 +95,6 @@ impl ScriptedPeer {
             ip: ip.to_owned(),
             features,
             forwards: features != 0,
-            sid: Sid::Random,
             link: 0,
             proves: |heard| !heard.is_question(),
             responds: true,
@@ -142,33 +130,21 @@ impl ScriptedPeer {
                 .seal(&node.identity, &ephemeral, node.unix() + LIFETIME, content);
         ask["pairKey"] = json!(key);
         if offers_session {
-            ask["fields"] = with(ask["fields"].take(), self.session_terms(node));
-        }
-        if offers_session && self.sid == Sid::Binding {
-            // Binding ids do not depend on the payload.
-            let draft = Sealed::make("seal", ask.clone())?;
-            let mut ids = inspect("bindingIds", &node.identity.receiving(&draft.bytes))?;
-            ask["fields"]["sid"] = ids["initiator"][0].take();
+            ask["fields"] = with(ask["fields"].take(), session_terms());
+            ask = offering(ask)?;
         }
         Sealed::make("seal", ask)
     }
 
-    fn session_terms(&self, node: &mut Node) -> Value {
-        let sid = match self.sid {
-            Sid::Fixed => "01020304".to_owned(),
-            Sid::Random | Sid::Binding => node.rng.hex(4),
-        };
-        json!({ "sid": sid, "persists": true, "window": 1_024, "maxEnvelope": 65_535 })
-    }
-
-    /// The secret that a DATA of the node would have if its session were not bound.
+    /// A secret for a DATA of the node that does not depend on its content.
     pub(super) fn unbound_secret(&self, heard: &Heard) -> Result<Vec<u8>> {
         let own = self
             .sessions
             .iter()
             .find(|it| it.own_sid == heard.head["sid"]);
         let session = &own.context("no session")?.session;
-        session.unbound_secret(&self.identity, &heard.sealed.fields["n"])
+        let n = heard.sealed.fields["n"].as_u64().context("no counter")?;
+        session.unbound_secret(n.try_into()?)
     }
 
     pub(super) fn data(&mut self, node: &mut Node, content: &[u8]) -> Result<Sealed> {
@@ -197,8 +173,6 @@ impl ScriptedPeer {
 
     fn add_session(&mut self, session: Session, terms: &Value, key: Option<Value>) {
         let own_sid = terms["sid"].clone();
-        let is_bound = self.sid == Sid::Binding;
-        let session = if is_bound { session.bound() } else { session };
         self.sessions.push(OwnSession {
             session,
             own_sid,
@@ -263,10 +237,8 @@ impl ScriptedPeer {
         let secret = unhex(&opened["ackSecret"]).unwrap_or_default();
         let sealed = Sealed::new(seal, secret, opened["payload"].clone())?;
         if !sealed.fields["sid"].is_null() && !self.resps.contains_key(&sealed.reference) {
-            ask["fields"] = self.session_terms(node);
-            if self.sid == Sid::Binding {
-                ask["fields"]["sid"] = inspect("bindingIds", &ask)?["responder"][0].take();
-            }
+            ask["fields"] = session_terms();
+            ask = accepting(ask)?;
             ask["ephemeral"] = node.rng.hex(32).into();
             let keys = inspect("answer", &ask)?;
             self.resps
@@ -333,6 +305,10 @@ impl ScriptedPeer {
         self.heard.push(heard);
         Ok(())
     }
+}
+
+fn session_terms() -> Value {
+    json!({ "persists": true, "window": 1_024, "maxEnvelope": 65_535 })
 }
 
 /// The start of a content, in hex and as text.

@@ -9,7 +9,7 @@ use super::relays::{RELAYS, ROUTES, Sent, links_of_member};
 use crate::behaviour::{Case, MINUTE, SECOND, check, require};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "record", "client", since V0_3;
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "record", "client";
     new_ring_relay_gets_it: "OVL-21",
     it_is_renewed_and_sent_in_each_epoch: "OVL-4 OVL-21",
     lost_home_leaves_it: "OVL-4 OVL-21 OVL-41",

@@ -4,11 +4,11 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::order::id_after;
-use super::{ANN, ASKS, BEN, BYTES, Dialogue, ORIG, PORT, bytes, flow, pad};
+use super::{ANN, ASKS, BEN, BYTES, Dialogue, ORIG, PORT, bytes, pad};
 use crate::behaviour::{Case, MINUTE, OrNote, SECOND, check};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "ports", "full+ports-node member";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "ports", "member";
     closed_port_gives_no_proof: "PRT-5 PRT-6 PRT-12 PRT-17",
     blocked_key_gets_no_answer: "PRT-12 PRT-14",
     quiet_message_brings_no_addresses: "PRT-4",
@@ -27,7 +27,7 @@ const ADDRESSES: u8 = 3;
 
 /// Afterwards Ann and Ben each have a session.
 pub(super) fn start(d: &mut Dialogue, config: Value) -> Result<()> {
-    flow::start(d, with(json!({ "ports": true }), config))?;
+    d.start(config)?;
     d.shake_hands(ANN)?;
     d.shake_hands(BEN)
 }
@@ -113,7 +113,7 @@ fn blocked_key_gets_no_answer(d: &mut Dialogue) -> Result<()> {
 }
 
 fn quiet_message_brings_no_addresses(d: &mut Dialogue) -> Result<()> {
-    flow::start(d, json!({ "ports": true }))?;
+    d.start(Value::Null)?;
     d.node
         .feed(json!({ "is": "candidates", "candidates": addresses("11.0.9.1") }))?;
     open_to_all(d)?;
@@ -124,9 +124,8 @@ fn quiet_message_brings_no_addresses(d: &mut Dialogue) -> Result<()> {
         d.peers[relay].identity = d.peers[peer].identity.clone();
         d.shake_hands(relay)?;
         d.tell(relay, &on_port(CHAT, flags, b"hello")?)?;
-        let list = json!({ "type": ADDRESSES, "asksAck": true, "orig": null, "candidates": addresses("11.0.8.1") });
-        let list = inspect("encode", &json!({ "as": "content", "fields": list }))?;
-        d.tell(relay, &unhex(&list["bytes"])?)?;
+        let list = punch::list(&[punch::v4([11, 0, 8, 1], UDP_PORT)], &[]);
+        d.tell(relay, &cat![[ASKS | ADDRESSES], list])?;
         d.wait(5 * SECOND)?;
         let has_told = !d.take(relay, |it| it.what == ADDRESSES).is_empty();
         check(
@@ -165,9 +164,7 @@ fn unread_port_holds_up_no_other(d: &mut Dialogue) -> Result<()> {
     )?;
     check(
         "PRT-7",
-        d.node
-            .tuned(17..=17, 2..=21)
-            .contains(&d.node.payloads().len()),
+        (2..=21).contains(&d.node.payloads().len()),
         "half of the port's share for one sender",
     )?;
     let other = d.tell(ANN, &bytes(b"other"))?;
@@ -188,7 +185,7 @@ fn closed_port_of_a_peer_holds_up_no_other(d: &mut Dialogue) -> Result<()> {
     }
     check(
         "PRT-8",
-        d.node.tuned(32..=32, 1..=40).contains(&accepted),
+        (1..=40).contains(&accepted),
         "a 16th of the outbox for one port of one recipient",
     )?;
     d.wait(20 * SECOND)?;

@@ -9,7 +9,7 @@ use super::{ANN, BEN, Dialogue, PORT};
 use crate::behaviour::{Case, MINUTE, OrNote, SECOND, check};
 use crate::craft::{Draw, hex, unhex};
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "provider", "full+ports-node member";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "provider", "member";
     call_runs_once: "SRV-2 SRV-3 STR-2 STR-4 STR-6 STR-9",
     opens_may_come_in_any_order: "STR-2 STR-6",
     stale_token_tells_its_age: "STR-2 STR-4 STR-6",
@@ -427,7 +427,7 @@ fn idle_stream_lives_and_dead_one_ends(d: &mut Dialogue) -> Result<()> {
     d.wait(3 * MINUTE)?;
     check(
         "STR-16",
-        d.frames(ANN, CREDIT)?.len() >= d.node.tuned(12, 5),
+        d.frames(ANN, CREDIT)?.len() >= 5,
         "a CREDIT every 10 s",
     )?;
     d.peers[ANN].proves = |_| false;
@@ -470,7 +470,7 @@ fn stream_goes_on_after_an_outage(d: &mut Dialogue) -> Result<()> {
     d.wait(85 * SECOND)?;
     d.frames(ANN, SEGMENT)?;
     d.peers[ANN].proves = |_| true;
-    d.wait(d.node.tuned(15 * SECOND, 32 * SECOND))?;
+    d.wait(32 * SECOND)?;
     let segments = d.frames(ANN, SEGMENT)?;
     let is_whole = segments.iter().flat_map(Frame::bytes).count() >= 15_000
         && segments.iter().any(Frame::has_flag);

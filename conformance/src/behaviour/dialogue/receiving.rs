@@ -1,9 +1,8 @@
-//! What every node of version 0.2 does as a recipient. Spec: delivery, "Receiving".
+//! What every node does as a recipient. Spec: delivery, "Receiving".
 
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::peer::Sid;
 use super::relays::RELAYS;
 use super::{ANN, ASKS, BEN, BYTES, DAY_S, Dialogue, MOMENT, ORIG, SKEW_S, bytes, pad};
 use crate::behaviour::{Case, MINUTE, SECOND, check, require};
@@ -98,7 +97,6 @@ fn expect_nothing(d: &mut Dialogue, forgeries: &[(&'static str, &str, Vec<u8>)])
 
 fn one_handshake_of_a_leaf(d: &mut Dialogue) -> Result<()> {
     d.start_behind_relays()?;
-    d.peers[BEN].sid = Sid::Random;
     let mut keys = Vec::new();
     for peer in [ANN, BEN] {
         let seal = d.peers[peer].seal(&mut d.node, &bytes(b"first"), None, true)?;
@@ -129,7 +127,7 @@ fn one_handshake_of_a_leaf(d: &mut Dialogue) -> Result<()> {
         check(
             "HRD-2",
             d.is_proven(&data),
-            "a proof that is bound only if the peer's sid is a binding id",
+            "a proof that is bound to the content",
         )?;
     }
     check(
@@ -323,8 +321,7 @@ fn duplicate_is_delivered_once(d: &mut Dialogue) -> Result<()> {
 
 fn replayed_data_is_delivered_once(d: &mut Dialogue) -> Result<()> {
     d.start_behind_relays()?;
-    for (peer, sid) in [(ANN, Sid::Binding), (BEN, Sid::Random)] {
-        d.peers[peer].sid = sid;
+    for peer in [ANN, BEN] {
         d.shake_hands(peer)?;
         let first = d.tell(peer, &bytes(b"first"))?;
         d.tell(peer, &bytes(b"second"))?;
@@ -367,7 +364,6 @@ fn sessions_are_kept_apart(d: &mut Dialogue) -> Result<()> {
     d.start_behind_relays()?;
     let mut all = Vec::new();
     for peer in [ANN, BEN] {
-        d.peers[peer].sid = Sid::Fixed;
         d.shake_hands(peer)?;
     }
     for number in 0..COUNT {
@@ -385,7 +381,7 @@ fn sessions_are_kept_apart(d: &mut Dialogue) -> Result<()> {
         d.give(peer, &data.bytes)?;
         let has_arrived = has_once(d, peer, &[number]) && d.is_proven(&data);
         let expected =
-            format!("message {number} of peer {peer}, although both use the same sid and counters");
+            format!("message {number} of peer {peer}, although both use the same counters");
         check("SES-22", has_arrived, &expected)?;
     }
     Ok(())

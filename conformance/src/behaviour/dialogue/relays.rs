@@ -3,12 +3,12 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::peer::{ScriptedPeer, Sid};
+use super::peer::ScriptedPeer;
 use super::{Dialogue, open};
 use crate::behaviour::SECOND;
 use crate::craft::neighbour::{ASK, NEED, YES};
 use crate::craft::*;
-use crate::profile::{Profile, ProfileV2};
+use crate::profile::Profile;
 
 /// The relays' numbers among the peers. Ann and Ben come before them.
 pub(super) const RELAYS: [usize; 2] = [2, 3];
@@ -69,17 +69,16 @@ impl Relays {
 }
 
 impl Dialogue {
-    /// Starts a volatile node of version 0.2. Ann and Ben are hardened, and have no link to it.
+    /// Starts a volatile node. Ann and Ben have no link to it.
     pub(super) fn start_behind_relays(&mut self) -> Result<()> {
-        self.node.start(Profile::Leaf, json!({}))?;
+        self.node.start(json!({}))?;
         self.relays = Some(Relays::default());
         self.is_dialling = true;
-        let is_client = self.node.v2() == Some(ProfileV2::Client);
+        let is_client = self.node.profile == Profile::Client;
         for (number, ip) in ["", "", "11.0.0.1", "11.0.1.1"].into_iter().enumerate() {
             let features = if is_client { ROUTES } else { 0 };
             let mut peer = ScriptedPeer::new(number, self.node.rng.peer()?, ip, features);
             peer.forwards = true;
-            peer.sid = Sid::Binding;
             self.peers.push(peer);
         }
         self.link_relays()?;
@@ -101,7 +100,7 @@ impl Dialogue {
 
     /// Starts a client or a member in the open network. Returns one of its neighbours.
     pub(super) fn start_in_open_network(&mut self) -> Result<usize> {
-        if self.node.v2() == Some(ProfileV2::Client) {
+        if self.node.profile == Profile::Client {
             self.start_behind_relays()?;
             return Ok(RELAYS[0]);
         }

@@ -12,7 +12,7 @@ use super::{ANN, BYTES, Dialogue, MOMENT, SKEW_S};
 use crate::behaviour::{Case, MINUTE, SECOND, check, check_always, require};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "retries", "sensor client member", since V0_3;
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "retries", "sensor client member";
     direct_link_comes_first: "RTE-1",
     leaf_is_not_asked_to_forward: "LNK-11 RNG-1",
     nack_does_not_end_them: "DLV-8 HRD-8",
@@ -21,7 +21,7 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "retries", "sensor client m
     longest_ack_counts_over_any_link: "ENV-21",
 };
 
-pub(super) const CLIENT_CASES: &[Case<Dialogue>] = cases! { "retries", "client", since V0_3;
+pub(super) const CLIENT_CASES: &[Case<Dialogue>] = cases! { "retries", "client";
     relays_take_turns: "ENV-4 RTE-3",
     new_link_brings_one_forward: "DLV-11",
     none_leaves_after_the_expiry: "DLV-9",

@@ -14,7 +14,7 @@ use super::relays::{RELAYS, REQUEST_AT, Relays};
 use crate::behaviour::{Case, MINUTE, OrNote, SECOND, check, check_always, check_tuning};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "search", "client", since V0_3;
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "search", "client";
     near_is_repeated_without_a_flood: "RNG-9 RNG-24",
     members_around_it_are_dialled_first: "RNG-7",
     failed_member_gives_way_to_the_next: "RNG-13",

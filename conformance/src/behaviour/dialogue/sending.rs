@@ -1,4 +1,4 @@
-//! What every node of version 0.2 does as a sender. Spec: delivery.
+//! What every node does as a sender. Spec: delivery.
 
 use std::collections::BTreeSet;
 
@@ -120,7 +120,7 @@ fn unbound_proof_settles_nothing(d: &mut Dialogue) -> Result<()> {
     if heard.in_session() {
         let secret = d.peers[ANN].unbound_secret(&heard)?;
         d.node
-            .note("peer 0 sends the secret of a session that is not bound");
+            .note("peer 0 sends a secret that does not depend on the content");
         d.give(
             ANN,
             &ack(heard.sealed.expiry, &heard.sealed.reference, &secret),
@@ -271,10 +271,12 @@ fn message_sealed_again_keeps_its_id(d: &mut Dialogue) -> Result<()> {
         d.wait(MINUTE)?;
     }
     let copies = Vec::from_iter(envelopes_of_message(d).filter(is_first));
+    // The first attempt may go to two neighbours (RNG-42).
+    let is_doubled = copies.get(1).is_some_and(|it| it.head["attempt"] == 0);
     check(
         "DLV-10",
-        copies.len() <= ATTEMPTS,
-        "at most 16 copies of one envelope",
+        copies.len() - usize::from(is_doubled) <= ATTEMPTS,
+        "at most 16 attempts with one envelope",
     )?;
     let Some(second) = second_envelope(d) else {
         // Other tuning may let the message expire first.

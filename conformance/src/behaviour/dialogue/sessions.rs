@@ -8,7 +8,7 @@ use super::{ANN, ASKS, Dialogue, PAD, bytes};
 use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check, check_always, require};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "sessions", "sensor client member", since V0_3;
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "sessions", "sensor client member";
     resp_is_repeated_until_the_first_data: "SES-14 SES-41",
     one_offer_a_minute_is_accepted: "SES-40",
     request_is_always_answered: "HRD-11",
@@ -17,7 +17,7 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "sessions", "sensor client 
     counter_skips_sixteen_epochs_and_wraps: "SES-22 SES-23",
 };
 
-pub(super) const CLIENT_CASES: &[Case<Dialogue>] = cases! { "sessions", "client", since V0_3;
+pub(super) const CLIENT_CASES: &[Case<Dialogue>] = cases! { "sessions", "client";
     replaced_ones_still_receive: "SES-28 SES-29",
 };
 

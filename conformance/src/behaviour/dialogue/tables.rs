@@ -1,5 +1,5 @@
 //! Full tables and limited answers. A node chooses its capacities, so each case sends until it is refused.
-//! Spec: conformance, "Version 0.3".
+//! Spec: conformance, "Dialogues".
 
 use std::collections::BTreeSet;
 
@@ -10,9 +10,9 @@ use super::relays::{RELAYS, Sent};
 use super::{ANN, ASKS, BEN, BYTES, Dialogue, ORIG, PAD, bytes, pad};
 use crate::behaviour::{Case, DAY, MINUTE, OrNote, SECOND, check, check_always, check_tuning};
 use crate::craft::*;
-use crate::profile::ProfileV2;
+use crate::profile::Profile;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "tables", "sensor client member", since V0_3;
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "tables", "sensor client member";
     full_inbox_proves_nothing: "DLV-15 FLW-2 RTE-41 SES-26",
     unproven_messages_wait_their_turn: "DLV-1 FLW-2 MEM-2",
     sessions_of_one_sender_leave_room: "MEM-2 SES-29",
@@ -20,17 +20,17 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "tables", "sensor client me
     answers_are_limited: "LNK-29 MEM-11",
 };
 
-pub(super) const CLIENT_CASES: &[Case<Dialogue>] = cases! { "tables", "client", since V0_3;
+pub(super) const CLIENT_CASES: &[Case<Dialogue>] = cases! { "tables", "client";
     each_link_has_limits_of_its_own: "LNK-24 LNK-29 MEM-11 SES-31",
     ring_answers_are_limited: "OVL-8 RNG-26",
 };
 
-pub(super) const FLOOD_CASES: &[Case<Dialogue>] = cases! { "flood", "sensor client member", since V0_3;
+pub(super) const FLOOD_CASES: &[Case<Dialogue>] = cases! { "flood", "sensor client member";
     inbox_has_room_again: "DLV-15 MEM-1 RTE-41",
     seals_are_kept_until_they_expire: "MEM-1 MEM-7 SES-7 SES-8 SES-37",
 };
 
-pub(super) const CLIENT_FLOOD_CASES: &[Case<Dialogue>] = cases! { "flood", "client", since V0_3;
+pub(super) const CLIENT_FLOOD_CASES: &[Case<Dialogue>] = cases! { "flood", "client";
     sessions_have_room_again: "MEM-1 MEM-2",
     one_sender_cannot_take_all_sessions: "SES-29",
     newest_ids_are_remembered: "DLV-17 DLV-20",
@@ -204,7 +204,7 @@ fn let_two_days_pass(d: &mut Dialogue) -> Result<()> {
 
 /// A sensor's tables may be too small to share.
 fn shares_its_tables(d: &Dialogue) -> bool {
-    d.node.v2() != Some(ProfileV2::Sensor)
+    d.node.profile != Profile::Sensor
 }
 
 fn full_inbox_proves_nothing(d: &mut Dialogue) -> Result<()> {
@@ -237,7 +237,7 @@ fn inbox_has_room_again(d: &mut Dialogue) -> Result<()> {
     fill_by_strangers(d, LARGEST_INBOX, new_message, expect_no_proof)?;
     let_two_days_pass(d)?;
     expect_no_proof(d)?;
-    if d.node.v2() == Some(ProfileV2::Client) {
+    if d.node.profile == Profile::Client {
         // The chapter on clients asks for this, but a node may keep a message until it is confirmed.
         let seal = new_seal(d, ANN)?;
         let expected = "room once the unconfirmed messages have expired";
@@ -347,14 +347,13 @@ fn request_many_sessions(
         let mut requests = Vec::new();
         for _ in 0..BATCH {
             let (sender, ephemeral) = (next_sender(d)?, d.node.rng.hex(32));
-            let mut ask = sender.seal(
+            let ask = sender.seal(
                 &d.node.identity,
                 &ephemeral,
                 d.node.unix() + LIFETIME,
                 &[PAD],
             );
-            ask["fields"]["sid"] = d.node.rng.hex(4).into();
-            requests.extend(framed(&Sealed::make("seal", ask)?.bytes));
+            requests.extend(framed(&Sealed::make("seal", offering(ask)?)?.bytes));
         }
         d.datagram(RELAYS[0], &requests)?;
         d.wait(SECOND)?;

@@ -1,4 +1,4 @@
-//! A client of version 0.2, behind a NAT. It is judged by what strangers and its homes can see. Spec: client.
+//! A client, behind a NAT. It is judged by what strangers and its homes can see. Spec: client.
 
 use anyhow::Result;
 use serde_json::Value;
@@ -10,7 +10,6 @@ use super::ring::{crash_all, has_homes_within, homes, names_its_relays};
 use super::{BEHIND_NAT, EPOCH, MEMBERS, Network, PORT};
 use crate::behaviour::{Case, DAY, HOUR, MINUTE, SECOND, check};
 use crate::craft::neighbour::NEED;
-use crate::profile::Profile;
 
 pub(super) const CASES: &[Case<Network>] = cases! { "network", "client";
     client_finds_homes_and_keeps_them: "OVL-21 OVL-41 RNG-7 RNG-12 RNG-21",
@@ -73,7 +72,7 @@ fn client_replaces_lost_homes(n: &mut Network) -> Result<()> {
 }
 
 fn client_moves_as_the_ring_grows(n: &mut Network) -> Result<()> {
-    n.add_port(Profile::Leaf, Value::Null, BEHIND_NAT)?;
+    n.add_port(Value::Null, BEHIND_NAT)?;
     n.grow(4, 2)?;
     n.inject(Fault::Start(PORT))?;
     n.wait(MINUTE)?;

@@ -10,7 +10,7 @@ use super::{BEHIND_NAT, EPOCH, Network, PORT, PUBLIC, with_custody};
 use crate::behaviour::{Case, HOUR, MINUTE, OrNote, SECOND, check};
 use crate::craft::{CHECK, Draw, ENVELOPE, STORE};
 
-pub(super) const CASES: &[Case<Network>] = cases! { "network", "full+open+custody+ring member";
+pub(super) const CASES: &[Case<Network>] = cases! { "network", "member";
     sender_leaves_mail_and_learns_of_its_delivery: "CUS-3 CUS-4 CUS-9 CUS-12 CUS-14",
     recipient_gets_its_mail_the_next_day: "DLV-17 RNG-7 RNG-21",
     mail_outlives_its_holders: "CUS-9",
@@ -54,7 +54,7 @@ fn sender_leaves_mail_and_learns_of_its_delivery(n: &mut Network) -> Result<()> 
     n.wait(7 * SECOND)?;
     n.wiretap.loses.clear();
     n.wiretap.sent.clear();
-    n.wait(n.node.tuned(20 * SECOND, 45 * SECOND))?;
+    n.wait(45 * SECOND)?;
     check(
         "CUS-4",
         n.wiretap
@@ -63,7 +63,7 @@ fn sender_leaves_mail_and_learns_of_its_delivery(n: &mut Network) -> Result<()> 
             .is_some(),
         "a lost CHECK along the ring to be repeated",
     )?;
-    n.wait(n.node.tuned(MINUTE, 6 * MINUTE))?;
+    n.wait(6 * MINUTE)?;
     let holders = n.holders()?;
     let at_homes = n
         .neighbours()
@@ -78,7 +78,7 @@ fn sender_leaves_mail_and_learns_of_its_delivery(n: &mut Network) -> Result<()> 
     n.wait(10 * SECOND)?;
     leave(n, recipient)?;
     n.inject(Fault::Start(PORT))?;
-    let limit = n.node.tuned(80 * SECOND, 160 * SECOND);
+    let limit = 160 * SECOND;
     let is_prompt = n.within(limit, |n| mail.iter().all(|it| n.is_proven(it)))?;
     check("CUS-12", is_prompt, "the proofs soon after its return").or_note(&mut n.node)?;
     // A node that does not ask on its return learns of them in a regular round.
@@ -129,9 +129,7 @@ fn mail_outlives_its_holders(n: &mut Network) -> Result<()> {
     )?;
     n.wait(MINUTE)?;
     n.wiretap.sent.clear();
-    let has_checked = n.within(n.node.tuned(EPOCH, 2 * EPOCH), |n| {
-        n.wiretap.all(CHECK).next().is_some()
-    })?;
+    let has_checked = n.within(2 * EPOCH, |n| n.wiretap.all(CHECK).next().is_some())?;
     check("CUS-9", has_checked, "a round every ten minutes")?;
     leave(n, PORT)?;
     n.inject(Fault::Start(recipient))?;

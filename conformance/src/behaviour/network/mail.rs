@@ -125,9 +125,7 @@ impl Network {
         (what, holds): (&str, fn(&Self, &Mail) -> bool),
     ) -> Result<()> {
         // A timer may take twice as long as the reference's, and a prompt message waits for none.
-        let limit = self
-            .node
-            .tuned(limit, if limit == PROMPTLY { limit } else { 2 * limit });
+        let limit = if limit == PROMPTLY { limit } else { 2 * limit };
         let end = self.node.now + limit;
         for it in mail {
             let is_in_time = self.within(end.saturating_sub(self.node.now), |network| {

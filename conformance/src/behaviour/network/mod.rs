@@ -23,7 +23,7 @@ use tom_sim::time::{Span, Time};
 
 use super::{Case, MINUTE, Node, SECOND, Setting};
 use crate::craft::{Draw, Peer, input, unhex, with};
-use crate::profile::{Profile, ProfileV2};
+use crate::profile::Profile;
 use links::{Links, candidate, keys_of, link_of};
 use wiretap::Wiretap;
 
@@ -61,8 +61,7 @@ impl Setting for Network {
         ring::CASES,
         custody::CASES,
         roles::CASES,
-        whole::HYBRID_CASES,
-        whole::PORTS_CASES,
+        whole::CASES,
     ];
     const SPEC_REF: &str = "conformance.md#networks";
 
@@ -99,8 +98,8 @@ fn with_custody() -> Value {
 
 impl Network {
     /// Makes the port's node and its machine. It is down.
-    fn add_port(&mut self, profile: Profile, config: Value, nat: Nat) -> Result<()> {
-        self.node.start(profile, config)?;
+    fn add_port(&mut self, config: Value, nat: Nat) -> Result<()> {
+        self.node.start(config)?;
         self.disk = self.node.snapshot()?;
         self.sim.add_foreign(keys_of(&self.node.identity)?, nat);
         Ok(())
@@ -108,7 +107,7 @@ impl Network {
 
     /// Forms the usual network, and lets the port join it.
     fn start(&mut self, config: Value, nat: Nat) -> Result<()> {
-        self.add_port(Profile::Full, config, nat)?;
+        self.add_port(config, nat)?;
         self.grow(MEMBERS, CLIENTS)?;
         self.inject(Fault::Start(PORT))?;
         self.wait(2 * MINUTE)
@@ -200,7 +199,7 @@ impl Network {
         if self.links.as_ref().is_none_or(|it| !it.peers.is_empty()) {
             self.linked_at = self.node.now;
         }
-        let is_client = self.node.v2() == Some(ProfileV2::Client);
+        let is_client = self.node.profile == Profile::Client;
         if is_client && self.node.now >= self.linked_at + MINUTE {
             self.dial_entrance()?;
         }

@@ -14,9 +14,8 @@ use super::{BEHIND_NAT, CLIENTS, EPOCH, MEMBERS, Network, PORT, PUBLIC, open};
 use crate::behaviour::{Case, DAY, MINUTE, OrNote, SECOND, check, check_always, require};
 use crate::craft::neighbour::{ASK, BYE, NEED};
 use crate::craft::*;
-use crate::profile::Profile;
 
-pub(super) const CASES: &[Case<Network>] = cases! { "network", "full+open+ring member";
+pub(super) const CASES: &[Case<Network>] = cases! { "network", "member";
     client_is_reached_through_its_homes: "OVL-4 OVL-12 OVL-21 OVL-41 RNG-4 RNG-7 RNG-9 RNG-21 RNG-31",
     client_follows_a_growing_ring: "OVL-15 RNG-7 RNG-9 RNG-12 RNG-21",
     client_takes_a_shortcut: "OVL-22 OVL-42 RNG-21",
@@ -36,15 +35,15 @@ pub(super) fn homes(n: &Network) -> Result<BTreeSet<u32>> {
 }
 
 /// The timers of the ring may take twice as long as the reference's.
-fn with_slack(n: &Network, limit: u64) -> u64 {
-    n.node.tuned(limit, 2 * limit + MINUTE)
+const fn with_slack(limit: u64) -> u64 {
+    2 * limit + MINUTE
 }
 
 pub(super) fn has_homes_within(n: &mut Network, limit: u64) -> Result<bool> {
     let possible = n.possible_homes()?;
     n.node
         .note(&format!("the members around its handle are {possible:?}"));
-    let has_homes = n.within(with_slack(n, limit), |n| {
+    let has_homes = n.within(with_slack(limit), |n| {
         (&possible & &n.neighbours()).len() >= 2
     })?;
     note_neighbours(n);
@@ -60,9 +59,7 @@ fn has_leaf_set_within(n: &mut Network, limit: u64) -> Result<bool> {
     let leaf_set = n.leaf_set()?;
     n.node
         .note(&format!("the members around its position are {leaf_set:?}"));
-    let has_leaf_set = n.within(with_slack(n, limit), |n| {
-        leaf_set.is_subset(&n.neighbours())
-    })?;
+    let has_leaf_set = n.within(with_slack(limit), |n| leaf_set.is_subset(&n.neighbours()))?;
     note_neighbours(n);
     Ok(has_leaf_set)
 }
@@ -167,7 +164,7 @@ fn client_is_reached_through_its_homes(n: &mut Network) -> Result<()> {
     crash_all(n, &lost)?;
     let stranger = n.stranger()?;
     let mail = n.send(PORT, stranger)?;
-    n.wait(n.node.tuned(20 * SECOND, 40 * SECOND))?;
+    n.wait(40 * SECOND)?;
     let has_noticed = !n.wiretap.recipients(PING).is_empty() && !lost.is_subset(&n.linked());
     check("RNG-31", has_noticed, "a silent link to be closed")?;
     check("RNG-9", has_homes_within(n, 3 * MINUTE)?, "two new homes")?;
@@ -182,7 +179,7 @@ fn client_is_reached_through_its_homes(n: &mut Network) -> Result<()> {
 }
 
 fn client_follows_a_growing_ring(n: &mut Network) -> Result<()> {
-    n.add_port(Profile::Full, open(Value::Null), BEHIND_NAT)?;
+    n.add_port(open(Value::Null), BEHIND_NAT)?;
     n.grow(4, 2)?;
     n.inject(Fault::Start(PORT))?;
     n.wait(MINUTE)?;
@@ -327,7 +324,7 @@ fn member_does_its_upkeep(n: &mut Network) -> Result<()> {
     n.wiretap.parted.clear();
     n.wiretap.dials = 0;
     let before = n.neighbours();
-    n.wait(with_slack(n, EPOCH))?;
+    n.wait(with_slack(EPOCH))?;
     let has_dialled = n.wiretap.dials > 0;
     let lasting = &before & &n.neighbours();
     check(
@@ -489,7 +486,7 @@ fn member_comes_back_after_outages(n: &mut Network) -> Result<()> {
 }
 
 fn member_joins_two_rings(n: &mut Network) -> Result<()> {
-    n.add_port(Profile::Full, open(Value::Null), PUBLIC)?;
+    n.add_port(open(Value::Null), PUBLIC)?;
     n.grow(MEMBERS / 2, 1)?;
     n.inject(Fault::Start(PORT))?;
     n.wait(MINUTE)?;
@@ -515,7 +512,7 @@ fn member_joins_two_rings(n: &mut Network) -> Result<()> {
 }
 
 fn member_lists_no_black_hole(n: &mut Network) -> Result<()> {
-    n.add_port(Profile::Full, open(Value::Null), PUBLIC)?;
+    n.add_port(open(Value::Null), PUBLIC)?;
     n.grow(MEMBERS, CLIENTS)?;
     let hole = require("RNG-8", n.leaf_set()?.pop_first(), "a ring")?;
     n.inject(Fault::Turn(hole, Some(Behaviour::BlackHole)))?;

@@ -11,7 +11,7 @@ use crate::behaviour::{Case, MINUTE, OrNote, SECOND, check};
 use crate::craft::neighbour::ASK;
 use crate::craft::{CHECK, ENVELOPE, SEAL, VITALS, unframed};
 
-pub(super) const CASES: &[Case<Network>] = cases! { "network", "full+open+custody+ring+roles member";
+pub(super) const CASES: &[Case<Network>] = cases! { "network", "member";
     member_heeds_bad_signs: "ACC-18 ACC-19",
     client_stays_in_a_subnet: "ACC-20 RNG-21",
 };

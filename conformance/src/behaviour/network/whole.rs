@@ -10,41 +10,27 @@ use super::custody::{leave, live_through_churn};
 use super::{BEHIND_NAT, Network, PORT, with_custody};
 use crate::behaviour::{Case, HOUR, MINUTE, OrNote, SECOND, check};
 use crate::craft::{CHECK, Draw, hex, with};
-use crate::profile::Profile;
 
-pub(super) const LEAF_CASES: &[Case<Network>] = cases! { "network", "leaf sensor";
+pub(super) const LEAF_CASES: &[Case<Network>] = cases! { "network", "sensor";
     nobody_waits_for_a_leaf: "CNT-4 DLV-15",
 };
 
-pub(super) const HYBRID_CASES: &[Case<Network>] = cases! { "network", "full+open+custody+ring+hybrid-node member";
+pub(super) const CASES: &[Case<Network>] = cases! { "network", "member";
     mail_in_custody_is_hybrid: "HYB-9 HYB-16",
     mail_for_a_volatile_peer_is_classical: "HYB-16",
     letters_mend_a_lost_key: "LET-1 LET-3 LET-5",
-};
-
-pub(super) const PORTS_CASES: &[Case<Network>] = cases! { "network", "full+open+custody+ring+hybrid-node+flow-node+ports-node member";
     bursts_arrive_in_order: "FLW-7 FLW-15 ORD-1 ORD-3",
     calls_cross_lossy_relays: "SRV-2 SRV-3",
     whole_client_loses_nothing_in_churn: "CUS-9 DLV-15",
 };
 
 fn hybrid() -> Value {
-    with(
-        with_custody(),
-        json!({ "hardened": true, "hybrid": "prefer" }),
-    )
-}
-
-fn whole() -> Value {
-    with(
-        hybrid(),
-        json!({ "windows": true, "order": true, "ports": true }),
-    )
+    with(with_custody(), json!({ "hybrid": "prefer" }))
 }
 
 /// A real node first asks for a pair key, and waits 5 s unless that PAD is proven.
 fn nobody_waits_for_a_leaf(n: &mut Network) -> Result<()> {
-    n.add_port(Profile::Leaf, Value::Null, BEHIND_NAT)?;
+    n.add_port(Value::Null, BEHIND_NAT)?;
     n.grow(3, 0)?;
     n.inject(Fault::Start(PORT))?;
     for pause in [30 * SECOND, MINUTE, HOUR] {
@@ -64,7 +50,7 @@ fn nobody_waits_for_a_leaf(n: &mut Network) -> Result<()> {
 
 /// Starts a small network. Returns a node with which the port has a pair key.
 fn start_with_friend(n: &mut Network, config: Value) -> Result<u32> {
-    n.add_port(Profile::Full, config, BEHIND_NAT)?;
+    n.add_port(config, BEHIND_NAT)?;
     n.grow(10, 3)?;
     n.inject(Fault::Start(PORT))?;
     n.wait(MINUTE)?;
@@ -146,7 +132,7 @@ fn letters_mend_a_lost_key(n: &mut Network) -> Result<()> {
 }
 
 fn bursts_arrive_in_order(n: &mut Network) -> Result<()> {
-    let friend = start_with_friend(n, whole())?;
+    let friend = start_with_friend(n, hybrid())?;
     n.inject(Fault::Loss(Some(Chance::from_unit(0.02))))?;
     for (rule, from, to) in [("ORD-1", PORT, friend), ("ORD-3", friend, PORT)] {
         let mail: Vec<_> = (0..150)
@@ -169,7 +155,7 @@ fn bursts_arrive_in_order(n: &mut Network) -> Result<()> {
 }
 
 fn calls_cross_lossy_relays(n: &mut Network) -> Result<()> {
-    let friend = start_with_friend(n, whole())?;
+    let friend = start_with_friend(n, hybrid())?;
     n.inject(Fault::Loss(Some(Chance::from_unit(0.02))))?;
     for (caller, provider) in [(PORT, friend), (friend, PORT)] {
         request(
@@ -232,6 +218,6 @@ fn wait_for_reply(n: &mut Network, node: u32, number: u64) -> Result<Value> {
 }
 
 fn whole_client_loses_nothing_in_churn(n: &mut Network) -> Result<()> {
-    n.start(whole(), BEHIND_NAT)?;
+    n.start(hybrid(), BEHIND_NAT)?;
     live_through_churn(n)
 }

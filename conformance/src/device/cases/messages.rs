@@ -126,8 +126,7 @@ fn expiry(probe: &mut Probe<'_>) -> Result<()> {
 }
 
 fn start_session(probe: &mut Probe<'_>) -> Result<Session> {
-    let mut offer = from_stranger(probe, &[])?;
-    offer["fields"]["sid"] = hex(&random(4)?).into();
+    let offer = offering(from_stranger(probe, &[])?)?;
     let seal = Sealed::make("seal", offer)?;
     proves(probe, &seal, "a SEAL that offers a session")?;
     let resp = probe.wait("RESP", |it| it.answer_to(RESP, &seal))?;

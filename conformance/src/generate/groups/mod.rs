@@ -1,4 +1,4 @@
-//! The add-on `groups`. Layouts and hashes are written out here, without the engine's codecs.
+//! The add-on `groups-codec`. Layouts and hashes are written out here, without the engine's codecs.
 
 mod charters;
 mod entries;

@@ -7,7 +7,6 @@ use tom_core::crypto::{Suite, Tom1};
 use crate::craft::*;
 use crate::generate::forge::forged;
 use crate::generate::sheet::{PLAIN, Sheet};
-use crate::profile::Addon;
 
 const SECTION: &str = "hybrid.md#the-pair-key-in-a-handshake";
 /// The most keys that a node has for one peer. Spec HYB-14.
@@ -26,9 +25,13 @@ impl Letter {
     fn draw(sheet: &mut Sheet) -> Result<Self> {
         let from = sheet.peer()?;
         let to = sheet.peer()?;
-        let mut ask = from.seal(&to, &sheet.hex(32), UNIX, &sheet.bytes(20));
-        ask["fields"]["sid"] = sheet.hex(4).into();
+        let ask = from.seal(&to, &sheet.hex(32), UNIX, &sheet.bytes(20));
         let pair_key = sheet.hex(32);
+        // Its sid is a binding id of the hybrid form.
+        let mut ask = offering(with(ask, json!({ "pairKey": pair_key })))?;
+        if let Some(fields) = ask.as_object_mut() {
+            fields.shift_remove("pairKey");
+        }
         Ok(Self { ask, to, pair_key })
     }
 
@@ -135,9 +138,12 @@ fn answering(sheet: &mut Sheet, letter: &Letter) -> Result<()> {
     let keys = [sheet.hex(32), letter.pair_key.clone()];
     let mut ask = letter.receiving(&seal.bytes, &keys);
     ask["ephemeral"] = sheet.hex(32).into();
-    ask["fields"] =
-        json!({ "sid": sheet.hex(4), "persists": false, "window": 128, "maxEnvelope": 1_200 });
-    sheet.computed("the RESP and the keys of a hybrid session", PLAIN, ask)?;
+    ask["fields"] = json!({ "persists": false, "window": 128, "maxEnvelope": 1_200 });
+    sheet.computed(
+        "the RESP and the keys of a hybrid session",
+        PLAIN,
+        accepting(ask)?,
+    )?;
     Ok(())
 }
 
@@ -145,11 +151,11 @@ fn to_prekey(sheet: &mut Sheet) -> Result<()> {
     let mut letter = Letter::draw(sheet)?;
     let secret = sheet.array();
     letter.ask["prekey"] = json!({ "kid": 1, "spk": hex(&Tom1::x25519_base(&secret)) });
-    sheet.addon("seal", Addon::Custody);
+    sheet.group("seal");
     sheet.at(SECTION, &["HYB-1", "PRE-5"]);
     sheet.computed("to a prekey", PLAIN, letter.hybrid())?;
 
-    sheet.addon("open", Addon::Custody);
+    sheet.group("open");
     sheet.at(SECTION, &["HYB-1", "HYB-2", "PRE-6"]);
     let by_prekey = |seal: &Sealed, keys: &[String]| {
         let prekey = json!({ "prekey": hex(&secret) });

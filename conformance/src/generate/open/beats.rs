@@ -7,7 +7,6 @@ use super::{Draft, contact, contacts};
 use crate::craft::*;
 use crate::generate::content::candidates;
 use crate::generate::sheet::{PLAIN, Sheet};
-use crate::profile::Addon;
 
 /// The request to check a peer record.
 pub(super) fn asked(bytes: &[u8]) -> Value {
@@ -34,14 +33,14 @@ pub(super) fn said(draft: &Draft, more: Value) -> Value {
 
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     let place = "overlay.md#peer-records";
-    sheet.addon("signBeat", Addon::Open);
+    sheet.group("signBeat");
     sheet.at(place, &["OVL-6"]);
     for (comment, draft, more) in good(sheet) {
         let ask = json!({ "seed": hex(&draft.seed), "fields": fields(&draft, more) });
         let is = json!({ "bytes": hex(&draft.signed()) });
         sheet.valid(comment, PLAIN, ask, is)?;
     }
-    sheet.addon("beat", Addon::Open);
+    sheet.group("beat");
     sheet.at(place, &["OVL-3"]);
     for (comment, draft, more) in good(sheet) {
         sheet.valid(comment, PLAIN, asked(&draft.signed()), said(&draft, more))?;

@@ -7,7 +7,6 @@ use super::beats::asked;
 use super::{Draft, signed};
 use crate::craft::*;
 use crate::generate::sheet::Sheet;
-use crate::profile::Addon;
 
 /// Records of service 3 without fields. Their signatures were computed with integer arithmetic, and
 /// each would pass some lax verifier.
@@ -35,7 +34,7 @@ const MIXED: &str = "988b8b06afc3abd50c44e1396f4587342176485abb80721cfde8385f5e9
 
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     times(sheet)?;
-    sheet.addon("beat", Addon::Open);
+    sheet.group("beat");
     sheet.at("overlay.md#peer-records", &["OVL-6", "IDN-4"]);
     for (comment, bytes) in NOT_STRICT {
         let ask = json!({ "bytes": bytes, "unix": UNIX, "skew": 300 });
@@ -76,7 +75,7 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
 
 /// A peer record is valid for two epochs, plus the clock skew.
 fn times(sheet: &mut Sheet) -> Result<()> {
-    sheet.addon("beat", Addon::Open);
+    sheet.group("beat");
     sheet.at("overlay.md#peer-records", &["OVL-7"]);
     let draft = Draft::new(sheet);
     let bytes = draft.signed();

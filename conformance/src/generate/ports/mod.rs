@@ -1,4 +1,4 @@
-//! The add-on `ports`. Layouts and hashes are written out here, without the engine's codecs.
+//! Ports, streams, services and files. Layouts and hashes are written out here, without the engine's codecs.
 
 mod content;
 mod directory;

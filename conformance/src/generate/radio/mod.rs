@@ -12,13 +12,12 @@ use tom_core::crypto::{Suite, Tom1};
 
 use super::sheet::{PLAIN, Sheet};
 use crate::craft::*;
-use crate::profile::Addon::Radio;
 use play::*;
 
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     let mesh = Play::new(sheet.peer()?);
     times(sheet, &mesh)?;
-    sheet.addon("mesh", Radio);
+    sheet.group("mesh");
     bad_packets(sheet, &mesh)?;
     bad_records(sheet, &mesh)?;
     forms(sheet, &mesh)?;
@@ -29,7 +28,7 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
 }
 
 fn times(sheet: &mut Sheet, mesh: &Play) -> Result<()> {
-    sheet.addon("airtime", Radio);
+    sheet.group("airtime");
     sheet.at("radio.md#time", &["RAD-2"]);
     for (sf, bandwidth, coding, preamble, len, ms) in [
         (7, 125_000, 5, 8, 0, 26),
@@ -52,7 +51,7 @@ fn times(sheet: &mut Sheet, mesh: &Play) -> Result<()> {
             json!({ "ms": ms }),
         )?;
     }
-    sheet.addon("channel", Radio);
+    sheet.group("channel");
     sheet.at("radio.md#the-nodes-side", &["RAD-9", "RAD-34"]);
     let pk = hex(&Tom1::sha256(&[b"tom-channel\x01"]));
     let ask =

@@ -8,7 +8,6 @@ use super::gateways::{agreed, beacon, join};
 use super::play::*;
 use crate::craft::*;
 use crate::generate::sheet::Sheet;
-use crate::profile::Addon::Radio;
 
 pub(super) const AWAKE: u8 = 0x0C;
 pub(super) const MAIL: u8 = 0x0D;
@@ -85,7 +84,7 @@ pub(in crate::generate) fn cases(sheet: &mut Sheet) -> Result<()> {
         peer: sheet.peer()?,
         gateway: mesh.me.clone(),
     };
-    sheet.addon("mesh", Radio);
+    sheet.group("mesh");
     let gateway =
         mesh.set(json!({ "gateway": true }))
             .waits(MINUTE)

@@ -8,9 +8,8 @@ use super::play::*;
 use super::sleep::{AWAKE, MAIL, STRANGER, Sensor};
 use crate::craft::*;
 use crate::generate::sheet::Sheet;
-use crate::profile::Addon::Radio;
 
-const SECTION: &str = "conformance.md#sleeper";
+const SECTION: &str = "conformance-addons.md#sleeper";
 const REJOIN: u8 = 0x44;
 const HOUR: u64 = 60 * MINUTE;
 /// At SF7. Spec: radio, "Time".
@@ -111,7 +110,7 @@ impl Life {
 
 pub(in crate::generate) fn cases(sheet: &mut Sheet) -> Result<()> {
     let life = Life::new(sheet)?;
-    sheet.addon("mesh", Radio);
+    sheet.group("mesh");
     time(sheet, &life)?;
     listening(sheet, &life)?;
     rejoining(sheet, &life)?;

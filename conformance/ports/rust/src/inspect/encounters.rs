@@ -2,12 +2,9 @@
 
 use serde_json::{Value, json};
 use tom_core::error::DropReason;
-use tom_core::wire::Reference;
 use tom_core::wire::open::{EncounterFrame, EncounterFrameType, Offered};
 
-use crate::Not;
-use crate::ask::{Ask, hex};
-use crate::encode::written;
+use crate::ask::hex;
 
 /// What a frame says.
 pub(super) fn said(kind: EncounterFrameType, body: &[u8]) -> Result<Value, DropReason> {
@@ -25,33 +22,5 @@ pub(super) fn said(kind: EncounterFrameType, body: &[u8]) -> Result<Value, DropR
             mark,
             envelope,
         } => json!({ "ftype": ftype, "budget": budget, "mark": mark, "envelope": hex(envelope) }),
-    })
-}
-
-/// A frame with these fields.
-pub(super) fn frame(fields: Ask<'_>) -> Result<Vec<u8>, Not> {
-    let kind = EncounterFrameType::from_code(fields.number("ftype")?);
-    if kind == Some(EncounterFrameType::Offer) {
-        let mut entries = Vec::new();
-        for entry in fields.list("offered")? {
-            entries.push(Offered {
-                reference: Reference(entry.array("ref")?),
-                head: entry.array("head")?,
-                bar: entry.number("bar")?,
-            });
-        }
-        return written(|out| EncounterFrame::offer(out, &entries));
-    }
-    if kind == Some(EncounterFrameType::Want) {
-        let (reference, level) = (Reference(fields.array("ref")?), fields.number("level")?);
-        return written(|out| EncounterFrame::want(out, reference, level));
-    }
-    let (budget, mark) = (fields.number("budget")?, fields.number("mark")?);
-    let envelope = fields.bytes("envelope")?;
-    written(|out| {
-        EncounterFrame::carry(out, budget, mark, |space| {
-            space.get_mut(..envelope.len())?.copy_from_slice(&envelope);
-            Some(envelope.len())
-        })
     })
 }

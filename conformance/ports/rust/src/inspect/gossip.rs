@@ -2,12 +2,10 @@
 
 use serde_json::{Value, json};
 use tom_core::error::DropReason;
-use tom_core::wire::TooShort;
-use tom_core::wire::open::{GossipFrame, GossipFrameType, GossipId, HaveWriter};
+use tom_core::wire::open::{GossipFrame, GossipFrameType, GossipId};
 
 use crate::Not;
 use crate::ask::{Ask, hex};
-use crate::encode::written;
 
 /// What a frame says.
 pub(super) fn said(kind: GossipFrameType, body: &[u8]) -> Result<Value, DropReason> {
@@ -25,34 +23,6 @@ pub(super) fn said(kind: GossipFrameType, body: &[u8]) -> Result<Value, DropReas
         GossipFrame::Graft(id) => json!({ "ftype": ftype, "id": hex(&id.0) }),
         GossipFrame::Prune => json!({ "ftype": ftype }),
     })
-}
-
-/// A frame with these fields.
-pub(super) fn frame(fields: Ask<'_>) -> Result<Vec<u8>, Not> {
-    match fields.number::<u8>("ftype")? {
-        17 => {
-            let (round, expiry) = (fields.number("round")?, fields.number("expiry")?);
-            let payload = fields.bytes("payload")?;
-            written(|out| GossipFrame::gossip(out, round, expiry, &payload))
-        }
-        18 => {
-            let had = fields.list("had")?;
-            let had = had.map(|it| Ok((GossipId(it.array("id")?), it.number("round")?)));
-            let had: Vec<(GossipId, u8)> = had.collect::<Result<_, Not>>()?;
-            written(|out| {
-                let mut frame = HaveWriter::start(out)?;
-                match had.iter().all(|(id, round)| frame.push(*id, *round)) {
-                    true => frame.finish(),
-                    false => Err(TooShort),
-                }
-            })
-        }
-        19 => {
-            let id = GossipId(fields.array("id")?);
-            written(|out| GossipFrame::graft(out, id))
-        }
-        _ => written(GossipFrame::prune),
-    }
 }
 
 /// The id of a broadcast.

@@ -1,4 +1,4 @@
-//! The engine's roster, and its codecs of groups and topics. See profiles-0.1.md, "Groups".
+//! The engine's roster, and its codecs of groups and topics. Spec: conformance-addons, "Groups".
 
 use serde_json::{Value, json};
 use tom_core::identity::{Keys, Signature, SoftKeys};

@@ -1,4 +1,4 @@
-//! The values that only a hardened node derives. Spec: hardening.
+//! Binding ids and hedged keys. Spec: hardening.
 
 use serde_json::{Value, json};
 use tom_core::crypto::{Tom1, binding_sids, hedged_ephemeral};

@@ -1,8 +1,7 @@
-//! Identities, addresses, commitments, entropy.
+//! Identities, addresses, commitments.
 
 use serde_json::{Value, json};
 use tom_core::crypto::{Tom1, commit};
-use tom_core::entropy::{Drbg, Seed};
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
 use tom_core::wire::Handle;
 
@@ -39,19 +38,4 @@ pub(super) fn commitment(ask: Ask<'_>) -> Result<Value, Not> {
     let (expiry, dst) = (ask.number("expiry")?, Handle(ask.array("dst")?));
     let bytes = commit::<Tom1>(expiry, &dst, &ask.array("secret")?);
     Ok(json!({ "commit": hex(&bytes) }))
-}
-
-pub(super) fn draw(ask: Ask<'_>) -> Result<Value, Not> {
-    let mut stream = Drbg::new(&Seed::new(ask.array("seed")?), ask.text("label")?);
-    let mut reseed = ask.maybe_array("reseed")?.map(Seed::new);
-    let mut drawn = Vec::new();
-    for size in ask.numbers::<u32>("sizes")? {
-        let mut out = vec![0; size as usize];
-        stream.fill(&mut out);
-        drawn.push(hex(&out));
-        if let Some(seed) = reseed.take() {
-            stream.reseed(&seed);
-        }
-    }
-    Ok(json!({ "bytes": drawn }))
 }

@@ -2,7 +2,7 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `keys.rs` | identities, addresses, commitments, entropy |
+//! | `keys.rs` | identities, addresses, commitments |
 //! | `oneshot.rs` | SEAL and RESP |
 //! | `session.rs` | DATA |
 //! | `hardening.rs` | binding ids and hedged keys |
@@ -13,35 +13,32 @@
 //! | `ring.rs` | its ring |
 //! | `roles.rs` | accounts, presence and audits |
 //! | `encounters.rs` | the frames of encounters |
-//! | `ports.rs` | names, streams, grants, the directory and files; needs the feature `engine` |
-//! | `groups.rs` | rosters, posts and topics; needs it too |
-//! | `invite.rs` | invites; needs it too |
+//! | `ports.rs` | names, streams, grants, the directory and files |
+//! | `groups.rs` | rosters, posts and topics |
+//! | `invite.rs` | invites |
 
 mod custody;
 mod encounters;
 mod gossip;
-#[cfg(feature = "engine")]
 mod groups;
 mod hardening;
 mod hybrid;
-#[cfg(feature = "engine")]
 mod invite;
 mod keys;
 mod letters;
 mod oneshot;
 mod open;
-#[cfg(feature = "engine")]
 mod ports;
 mod ring;
 mod roles;
 mod session;
 mod stream;
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::Not;
-use crate::ask::{Ask, hex, unclear};
-use crate::{encode, fields, radio, traversal};
+use crate::ask::Ask;
+use crate::{fields, radio, traversal};
 
 /// What is asked for.
 pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
@@ -73,13 +70,12 @@ pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
         "airtime" => radio::airtime(*ask),
         "channel" => radio::channel(*ask),
         "mesh" => radio::play(*ask),
-        "encode" => Ok(json!({ "bytes": hex(&encoded(*ask)?) })),
+        "encode" => stream::write(*ask),
         "stream" => stream::read(*ask),
         "identity" => keys::identity(*ask),
         "address" => keys::address(*ask),
         "key" => keys::key(*ask),
         "commit" => keys::commitment(*ask),
-        "draw" => keys::draw(*ask),
         "seal" => oneshot::seal(*ask),
         "open" => oneshot::open(*ask),
         "answer" => oneshot::answer(*ask),
@@ -95,25 +91,7 @@ pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
         "decapsulate" => hybrid::decapsulate(*ask),
         "data" => session::data(*ask),
         "openData" => session::open_data(*ask),
-        #[cfg(feature = "engine")]
         "invite" => invite::read(*ask),
-        #[cfg(feature = "engine")]
         _ => ports::inspect(*ask),
-        #[cfg(not(feature = "engine"))]
-        _ => Err(Not::Unsupported("it is built without the engine")),
-    }
-}
-
-fn encoded(ask: Ask<'_>) -> Result<Vec<u8>, Not> {
-    let fields = ask.object("fields")?;
-    match ask.text("as")? {
-        "envelope" => encode::envelope(fields),
-        "content" => encode::content(fields),
-        "sealPayload" => encode::seal_payload(fields, None),
-        "respPayload" => encode::resp_payload(fields),
-        "datagram" => encode::datagram(fields),
-        "openDatagram" => open::encoded(fields),
-        "stream" => stream::written(fields),
-        _ => Err(unclear("as", "is nothing of the book's")),
     }
 }

@@ -38,7 +38,7 @@ pub(super) fn seal(ask: Ask<'_>) -> Result<Value, Not> {
     let keys = SoftKeys::from_seed(ask.array("seed")?);
     let to = public(ask, "to")?;
     let head = head(ask, Kind::Seal, &to)?;
-    let payload = seal_payload(ask.object("fields")?, Some(keys.public().sign_bit()))?;
+    let payload = seal_payload(ask.object("fields")?, keys.public().sign_bit())?;
     let (kid, key) = match ask.optional("prekey", Ask::object)? {
         Some(prekey) => (prekey.number("kid")?, XPublic(prekey.array("spk")?)),
         None => (0, to.to_x()),

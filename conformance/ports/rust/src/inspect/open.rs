@@ -7,15 +7,14 @@ use tom_core::identity::{Keys, SoftKeys};
 use tom_core::time::Span;
 use tom_core::wire::open::{
     Beat, BeatHead, BeatWriter, Beats, Contacts, ContactsWriter, CustodyFrameType,
-    EncounterFrameType, FoundWriter, GossipFrameType, OpenFrame, PeersWriter, Prekey,
-    RingFrameType, RoleFrameType, is_fresh,
+    EncounterFrameType, GossipFrameType, OpenFrame, Prekey, RingFrameType, RoleFrameType, is_fresh,
 };
-use tom_core::wire::{Candidates, FRAME_HEAD_LEN, Frames, Handle, TooShort};
+use tom_core::wire::{Candidates, FRAME_HEAD_LEN, Frames, TooShort};
 
 use super::{custody, encounters, gossip, ring, roles};
 use crate::Not;
-use crate::ask::{Ask, hex, unclear};
-use crate::encode::{candidate_list, candidates, frame, written};
+use crate::ask::{Ask, hex};
+use crate::encode::{candidate_list, candidates, written};
 use crate::fields;
 
 /// Half the lifetime of a peer record.
@@ -188,76 +187,4 @@ fn push(out: &mut ContactsWriter<'_, '_>, list: &[Near]) -> bool {
     list.iter().all(|(key, candidates)| {
         Candidates::parse(candidates).is_ok_and(|candidates| out.push(key, candidates))
     })
-}
-
-/// Encodes frames, including those of the open network.
-pub(super) fn encoded(fields: Ask<'_>) -> Result<Vec<u8>, Not> {
-    let mut bytes = Vec::new();
-    for one in fields.list("frames")? {
-        let ftype = one.number::<u8>("ftype")?;
-        if let Some(kind) = CustodyFrameType::from_code(ftype) {
-            bytes.extend(custody::frame(kind, one)?);
-            continue;
-        }
-        if let Some(kind) = RingFrameType::from_code(ftype) {
-            bytes.extend(ring::frame(kind, one)?);
-            continue;
-        }
-        if let Some(kind) = RoleFrameType::from_code(ftype) {
-            bytes.extend(roles::frame(kind, one)?);
-            continue;
-        }
-        bytes.extend(match ftype {
-            11..=16 => open_frame(one)?,
-            17..=20 => gossip::frame(one)?,
-            34..=36 => encounters::frame(one)?,
-            _ => frame(one)?,
-        });
-    }
-    Ok(bytes)
-}
-
-fn open_frame(fields: Ask<'_>) -> Result<Vec<u8>, Not> {
-    let beat = || fields.bytes("beat");
-    match fields.number::<u8>("ftype")? {
-        11 => {
-            let body = [fields.number("what")?];
-            let Ok(OpenFrame::Neighbour(what)) = OpenFrame::parse(11, &body) else {
-                return Err(unclear("what", "is none"));
-            };
-            written(|out| OpenFrame::neighbour(out, what))
-        }
-        12 => {
-            let (answer, beats) = (fields.truth("answer")?, fields.byte_strings("beats")?);
-            written(|out| {
-                let mut frame = PeersWriter::start(out, answer)?;
-                match beats.iter().all(|beat| frame.push(beat)) {
-                    true => frame.finish(),
-                    false => Err(TooShort),
-                }
-            })
-        }
-        13 => {
-            let (by, beat) = (Handle(fields.array("by")?), beat()?);
-            written(|out| OpenFrame::meet(out, by, &beat))
-        }
-        14 => {
-            let (nonce, handle) = (fields.number("nonce")?, Handle(fields.array("handle")?));
-            written(|out| OpenFrame::find(out, nonce, handle))
-        }
-        15 => {
-            let (nonce, beats) = (fields.number("nonce")?, fields.byte_strings("beats")?);
-            let contacts = near(fields, "contacts")?;
-            written(|out| {
-                let mut frame = FoundWriter::start(out, nonce)?;
-                let mut all = beats.iter().all(|beat| frame.push(beat));
-                let len = frame.finish(|out| all = push(out, &contacts) && all)?;
-                if all { Ok(len) } else { Err(TooShort) }
-            })
-        }
-        _ => {
-            let beat = beat()?;
-            written(|out| OpenFrame::keep(out, &beat))
-        }
-    }
 }

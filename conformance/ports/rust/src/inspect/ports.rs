@@ -1,4 +1,4 @@
-//! The engine's codecs of streams, services and files. See profiles-0.1.md, "Ports".
+//! The engine's codecs of streams, services and files. Spec: conformance-member, "Ports".
 
 use serde_json::{Value, json};
 use tom_core::identity::SoftKeys;

@@ -3,14 +3,13 @@
 use serde_json::{Value, json};
 use tom_core::error::DropReason;
 use tom_core::wire::open::{
-    Beat, LinksHead, Listed, Locator, MAX_ADDRESSES, MAX_LISTED, MAX_MEMBERS, RingFrame,
-    RingFrameType, position_of,
+    Beat, Listed, Locator, MAX_ADDRESSES, RingFrame, RingFrameType, position_of,
 };
 use tom_core::wire::{Candidates, Handle};
 
 use crate::Not;
 use crate::ask::{Ask, hex, unclear};
-use crate::encode::{candidates, written};
+use crate::encode::candidates;
 use crate::fields::{self, joined};
 
 /// The fields of a frame.
@@ -67,79 +66,18 @@ pub(super) fn with_locator(others: Value, locator: Locator<'_>) -> Value {
     joined(others, locator)
 }
 
-/// A frame with these fields.
-pub(super) fn frame(kind: RingFrameType, fields: Ask<'_>) -> Result<Vec<u8>, Not> {
-    match kind {
-        RingFrameType::Links => links(fields),
-        RingFrameType::Route => wrapped(kind, fields, "target"),
-        RingFrameType::Reply => wrapped(kind, fields, "from"),
-        RingFrameType::Near => Ok(RingFrame::NEAR.to_vec()),
-        RingFrameType::Members => members(fields),
-        _ => Err(Not::Unsupported("a frame of a later version")),
-    }
-}
-
-fn links(fields: Ask<'_>) -> Result<Vec<u8>, Not> {
-    let addresses = candidates(fields)?;
-    let head = LinksHead {
-        member: fields.truth("member")?,
-        keep: fields.truth("keep")?,
-        resend: fields.truth("resend")?,
-        since: fields.number("since")?,
-        version: fields.number("version")?,
-        locator: locator(fields, &addresses)?,
-    };
-    let slots = entries(fields, "slots", MAX_LISTED, |it| {
-        let listed = Listed {
-            delay: it.number::<i8>("delay")?.cast_unsigned(),
-            server: it.truth("server")?,
-            sector: u32::from_be_bytes(it.array("sector")?),
-            head: u32::from_be_bytes(it.array("head")?),
-        };
-        Ok((it.number("slot")?, listed))
-    })?;
-    written(|out| RingFrame::links(out, &head, slots.iter().copied()))
-}
-
-fn members(fields: Ask<'_>) -> Result<Vec<u8>, Not> {
-    let addresses = entries(fields, "members", MAX_MEMBERS, candidates)?;
-    let mut members = Vec::new();
-    for (it, addresses) in fields.list("members")?.zip(&addresses) {
-        members.push((it.array("pk")?, locator(it, addresses)?));
-    }
-    written(|out| RingFrame::members(out, members.iter().copied()))
-}
-
-fn wrapped(kind: RingFrameType, fields: Ask<'_>, point: &str) -> Result<Vec<u8>, Not> {
-    let (nonce, hop) = (fields.number("nonce")?, fields.number("hop")?);
-    let inner = fields.bytes("frame")?;
-    let head = RingFrame::wrapper(kind, nonce, hop, fields.array(point)?, inner.len());
-    let head = head.map_err(|_| unclear("frame", "is too long"))?;
-    Ok([head.as_slice(), &inner].concat())
-}
-
 /// `addresses` is the encoded list of its candidates.
 pub(super) fn locator<'a>(fields: Ask<'_>, addresses: &'a [u8]) -> Result<Locator<'a>, Not> {
     let coordinate = |name| fields.signed(name);
-    entries(fields, "candidates", MAX_ADDRESSES, Ok)?;
+    // The core's writer would cut a longer list.
+    if fields.list("candidates")?.count() > MAX_ADDRESSES {
+        return Err(unclear("candidates", "are too many"));
+    }
     Ok(Locator {
         service: fields.number("class")?,
         coordinates: [coordinate("x")?, coordinate("y")?, coordinate("height")?],
         addresses: Candidates::parse(addresses)?,
     })
-}
-
-/// Reads a list. The core's writers would cut one that is too long.
-pub(super) fn entries<'a, T>(
-    fields: Ask<'a>,
-    name: &str,
-    most: usize,
-    read: impl Fn(Ask<'a>) -> Result<T, Not>,
-) -> Result<Vec<T>, Not> {
-    if fields.list(name)?.count() > most {
-        return Err(unclear(name, "are too many"));
-    }
-    fields.list(name)?.map(read).collect()
 }
 
 /// The position of a node with this handle and these addresses.

@@ -1,13 +1,13 @@
-//! Frames and signatures of the add-on `roles`. See profiles-0.1.md, "Roles".
+//! Frames and signatures of accounts, presence and audits. Spec: conformance-member, "Functions".
 
 use serde_json::{Value, json};
 use tom_core::crypto::Tom1;
 use tom_core::error::DropReason;
 use tom_core::identity::{PublicKey, SoftKeys};
 use tom_core::wire::FRAME_HEAD_LEN;
-use tom_core::wire::open::{Claim, MAX_CLAIMS, Order, Presence, RoleFrame, RoleFrameType, Vitals};
+use tom_core::wire::open::{Claim, Order, RoleFrame, RoleFrameType};
 
-use super::ring::{entries, locator, with_locator};
+use super::ring::{locator, with_locator};
 use crate::Not;
 use crate::ask::{Ask, hex};
 use crate::encode::{candidates, written};
@@ -46,45 +46,6 @@ pub(super) fn said(kind: RoleFrameType, body: &[u8]) -> Result<Value, DropReason
 fn claim_fields(it: &Claim) -> Value {
     let (state, signature) = (hex(&it.state), hex(&it.signature));
     json!({ "day": it.day, "version": it.version, "state": state, "signature": signature })
-}
-
-/// A frame with these fields.
-pub(super) fn frame(kind: RoleFrameType, fields: Ask<'_>) -> Result<Vec<u8>, Not> {
-    let addresses;
-    let frame = match kind {
-        RoleFrameType::Vitals => RoleFrame::Vitals(Vitals {
-            standing: fields.number::<i8>("standing")?.cast_unsigned(),
-            probation: fields.truth("probation")?,
-            balance: fields.signed("balance")?,
-            prompt: Some(fields.number("prompt")?),
-            delay: Some(fields.number("delay")?),
-            lost: Some(fields.number("lost")?),
-        }),
-        RoleFrameType::PresenceAsk => RoleFrame::PresenceAsk(fields.array("pk")?),
-        RoleFrameType::Presence => {
-            let claims = entries(fields, "claims", MAX_CLAIMS, claim)?;
-            RoleFrame::Presence(Presence {
-                key: fields.array("pk")?,
-                first: fields.number("first")?,
-                days: fields.number("days")?,
-                claims: std::array::from_fn(|n| claims.get(n).copied()),
-            })
-        }
-        RoleFrameType::Audit => {
-            addresses = candidates(fields)?;
-            RoleFrame::Audit(Order {
-                signature: fields.array("signature")?,
-                observer: fields.array("observer")?,
-                ..unsigned_order(fields, &addresses)?
-            })
-        }
-        RoleFrameType::Audited => RoleFrame::Audited {
-            point: u64::from_be_bytes(fields.array("point")?),
-            passed: fields.truth("passed")?,
-        },
-        _ => return Err(Not::Unsupported("a frame of a later version")),
-    };
-    written(|out| frame.emit(out))
 }
 
 fn claim(fields: Ask<'_>) -> Result<Claim, Not> {

@@ -1,9 +1,7 @@
 //! DATA, without a node. Spec: session, "Transport".
 
 use serde_json::{Value, json};
-use tom_core::crypto::{
-    Key, Suite, TAG_LEN, Tom1, ack_secret_bound, ack_secret_data, commit, data_aad,
-};
+use tom_core::crypto::{Key, Suite, TAG_LEN, Tom1, ack_secret_bound, commit, data_aad};
 use tom_core::error::DropReason;
 use tom_core::wire::{Body, Commit, Envelope, Kind, Sid, emit_data_head};
 
@@ -23,14 +21,10 @@ fn epoch_key(first: [u8; 32], n: u32) -> Key {
     (0..n / EPOCH).fold(Key::new(first), |key, _| key.next::<Tom1>())
 }
 
-/// The ACK secret of DATA `n`. Only in a bound session does it depend on `sealed`. Spec HRD-3.
+/// The ACK secret of DATA `n`. Spec HRD-3.
 fn ack_secret(ask: Ask<'_>, n: u32, sealed: &[u8]) -> Result<[u8; 16], Not> {
     let (root, dir) = (ask.array("ackRoot")?, ask.number("dir")?);
-    Ok(if ask.is_set("bound")? {
-        ack_secret_bound::<Tom1>(&root, dir, n, sealed)
-    } else {
-        ack_secret_data::<Tom1>(&root, dir, n)
-    })
+    Ok(ack_secret_bound::<Tom1>(&root, dir, n, sealed))
 }
 
 pub(super) fn data(ask: Ask<'_>) -> Result<Value, Not> {
@@ -41,21 +35,8 @@ pub(super) fn data(ask: Ask<'_>) -> Result<Value, Not> {
         let commit = commit::<Tom1>(head.expiry, &head.dst, &secret);
         head.flags.has_commit().then_some(commit)
     };
-    let covered = if ask.is_set("bound")? {
-        None
-    } else {
-        commit_to(ack_secret(ask, n, &[])?)
-    };
     let flags = head.flags.byte();
-    let aad = data_aad(
-        Kind::Data.vt(),
-        flags,
-        head.expiry,
-        &to,
-        &sid.0,
-        n,
-        covered.as_ref(),
-    );
+    let aad = data_aad(Kind::Data.vt(), flags, head.expiry, &to, &sid.0, n, None);
     let key = epoch_key(ask.array("key")?, n);
     let mut sealed = ask.bytes("content")?;
     let tag = Tom1::aead_seal(key.as_bytes(), u64::from(n), aad.as_bytes(), &mut sealed);
@@ -87,18 +68,8 @@ pub(super) fn open_data(ask: Ask<'_>) -> Result<Value, Not> {
         return Err(DropReason::TooFarAhead.into());
     }
     let said_bytes = said.map(|said| said.0);
-    let is_bound = ask.is_set("bound")?;
-    let covered = said_bytes.filter(|_| !is_bound);
     let (flags, expiry) = (head.flags.byte(), head.expiry);
-    let aad = data_aad(
-        Kind::Data.vt(),
-        flags,
-        expiry,
-        &to,
-        &sid.0,
-        n,
-        covered.as_ref(),
-    );
+    let aad = data_aad(Kind::Data.vt(), flags, expiry, &to, &sid.0, n, None);
     let key = epoch_key(ask.array("key")?, n);
     let (content, tag) = sealed
         .split_last_chunk::<TAG_LEN>()

@@ -20,10 +20,10 @@ pub(super) fn read(ask: Ask<'_>) -> Result<Value, Not> {
 }
 
 /// Packets one after another.
-pub(super) fn written(fields: Ask<'_>) -> Result<Vec<u8>, Not> {
+pub(super) fn write(ask: Ask<'_>) -> Result<Value, Not> {
     let mut bytes = Vec::new();
-    for packet in fields.byte_strings("packets")? {
+    for packet in ask.object("fields")?.byte_strings("packets")? {
         bytes.extend(encoded(&packet));
     }
-    Ok(bytes)
+    Ok(json!({ "bytes": hex(&bytes) }))
 }

@@ -1,39 +1,31 @@
-//! The settings and the entropy that the runner gives a node. Spec: conformance, "reset" and "step".
+//! The settings of each profile's node. Spec: conformance, "reset".
 
 use tom_core::config::{NetworkSettings, Profile, Settings};
-use tom_core::entropy::{Draw, Named};
 use tom_core::storage::Capacities;
-use tom_core::time::Span;
 
 use crate::Not;
 use crate::ask::{Ask, unclear};
 
-pub(crate) fn settings(ask: Ask<'_>) -> Result<Settings, Not> {
-    let profile = match ask.text("profile")? {
-        "leaf" => Profile::Leaf,
-        "relay" => Profile::Relay,
-        "full" => Profile::Full,
-        _ => return Err(unclear("profile", "is none")),
-    };
-    let asked = ask.object("config")?;
-    let full = Settings::default();
-    let config = full
-        .profile(profile)
-        .skew(Span::from_secs(asked.number("skew")?))
-        .durable(asked.truth("durable")?)
-        .copied(asked.is_set("copied")?)
-        .max_envelope(match asked.maybe_number("maxEnvelope")? {
-            Some(most) => most,
-            None if profile == Profile::Full => full.max_envelope,
-            None => 1_200,
-        })
-        .open(open(asked)?)
-        .traversal(asked.optional("traversal", crate::traversal::settings)?);
-    Ok(config)
+/// The longest envelope of a node that is no full one.
+const SMALL_ENVELOPE: u32 = 1_200;
+
+/// A volatile core outside the open network.
+pub(crate) fn core(profile: Profile) -> Settings {
+    let settings = Settings::default().profile(profile);
+    if profile == Profile::Full {
+        return settings;
+    }
+    settings.max_envelope(SMALL_ENVELOPE)
 }
 
-/// The settings for the open network, if the node takes part.
-fn open(asked: Ask<'_>) -> Result<Option<NetworkSettings>, Not> {
+/// A leaf that links to its two homes.
+pub(crate) fn client() -> Settings {
+    let open = NetworkSettings::default().wanted(2).most(16).service(0);
+    core(Profile::Leaf).open(Some(open.custody(0).prekeys(false)))
+}
+
+/// A member's settings for the open network, if it takes part.
+pub(crate) fn open(asked: Ask<'_>) -> Result<Option<NetworkSettings>, Not> {
     if asked.maybe("open").is_none() {
         return Ok(None);
     }
@@ -43,8 +35,8 @@ fn open(asked: Ask<'_>) -> Result<Option<NetworkSettings>, Not> {
             .wanted(asked.number("wanted")?)
             .most(asked.number("most")?)
             .service(asked.maybe_number("class")?.unwrap_or(usual.service))
-            .custody(asked.maybe_number("custody")?.unwrap_or(0))
-            .prekeys(asked.maybe("prekeys").is_some() && asked.truth("prekeys")?),
+            .custody(asked.number("custody")?)
+            .prekeys(asked.truth("prekeys")?),
     ))
 }
 
@@ -79,30 +71,4 @@ pub(crate) fn limits(ask: Ask<'_>, mut limits: Capacities) -> Result<Capacities,
         *field = value;
     }
     Ok(limits)
-}
-
-pub(super) fn named(ask: Ask<'_>) -> Result<Named, Not> {
-    let mut named = Named::default();
-    named.e = ask.arrays("e")?.into();
-    named.sid = ask.arrays("sid")?.into();
-    named.id = ask.arrays("id")?.into();
-    named.nonce = ask.arrays("nonce")?.into();
-    if let Some(find) = ask.optional("find", Ask::arrays)? {
-        named.find = find.into();
-    }
-    if let Some(prekey) = ask.optional("prekey", Ask::arrays)? {
-        named.prekey = prekey.into();
-    }
-    Ok(named)
-}
-
-pub(super) const fn draw_name(draw: Draw) -> &'static str {
-    match draw {
-        Draw::Ephemeral => "e",
-        Draw::Sid => "sid",
-        Draw::Id => "id",
-        Draw::Nonce => "nonce",
-        Draw::Find => "find",
-        Draw::Prekey => "prekey",
-    }
 }

@@ -1,5 +1,5 @@
 //! The bytes of REJOIN and TIME that depend on the mesh's nonce, which the runner cannot know.
-//! See profiles-0.1.md, "Sleeper".
+//! Spec: conformance-addons, "Sleeper".
 
 use tom_core::crypto::{Suite, Tom1};
 

@@ -1,4 +1,4 @@
-//! The request `mesh`. See profiles-0.1.md, "Radio" and "Sleeper".
+//! The request `mesh`. Spec: conformance-addons, "Radio" and "Sleeper".
 
 use serde_json::{Value, json};
 use tom_core::radio::Medium;
