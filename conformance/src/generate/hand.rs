@@ -1,6 +1,7 @@
-//! Imports `codec.json`. Its generator shares no code with tom-core or with this crate.
+//! Imports the cases that `codec.py` prints. It shares no code with tom-core or with this crate.
 
 use std::net::IpAddr;
+use std::process::Command;
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
@@ -9,17 +10,19 @@ use super::sheet::Sheet;
 use crate::cases::Expected::{Invalid, Valid};
 use crate::craft::*;
 
-const CODEC: &str = include_str!("../../../tom-core/tests/vectors/codec.json");
+const CODEC: &str = include_str!("codec.py");
 
 /// All of one kind.
 pub(super) fn take(sheet: &mut Sheet, kind: &str) -> Result<()> {
-    let file: Value = serde_json::from_str(CODEC).context("codec.json")?;
-    let groups = file["groups"].as_array().context("codec.json: groups")?;
+    let python = Command::new("python3").args(["-c", CODEC]).output();
+    let printed = python.context("python3 does not start")?.stdout;
+    let file: Value = serde_json::from_slice(&printed).context("codec.py")?;
+    let groups = file["groups"].as_array().context("codec.py: groups")?;
     for group in groups.iter().filter(|group| group["type"] == kind) {
-        for test in group["tests"].as_array().context("codec.json: tests")? {
-            let place = test["specRef"].as_str().context("codec.json: specRef")?;
+        for test in group["tests"].as_array().context("codec.py: tests")? {
+            let place = test["specRef"].as_str().context("codec.py: specRef")?;
             sheet.at(place, &[]);
-            let comment = test["comment"].as_str().context("codec.json: comment")?;
+            let comment = test["comment"].as_str().context("codec.py: comment")?;
             let ask = json!({ "bytes": test["bytes"] });
             let invalid = test["result"] == "invalid";
             let result = if invalid { Invalid } else { Valid };
@@ -44,7 +47,7 @@ pub(super) fn take(sheet: &mut Sheet, kind: &str) -> Result<()> {
 }
 
 fn frames(frames: &Value) -> Result<Value> {
-    let frames = frames.as_array().context("codec.json: frames")?;
+    let frames = frames.as_array().context("codec.py: frames")?;
     let named = frames.iter().map(|frame| match frame["ftype"].as_u64() {
         Some(1) => Ok(with(named(frame)?, json!({ "version": 1 }))),
         _ => named(frame),

@@ -7,7 +7,7 @@
 //! |---|---|
 //! | `sheet` | collects cases and checks them against the reference |
 //! | `frames` | cases that all families of frames share |
-//! | `hand` | cases imported from `codec.json` |
+//! | `hand` | the cases of `codec.py` |
 //! | `forge` | SEALs with sender keys that no node would use |
 //! | `census` | checks that there are enough cases of each kind |
 
