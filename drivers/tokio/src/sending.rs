@@ -13,7 +13,7 @@ use crate::progress::{Interest, Progress, Watcher};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use = "a message may not be delivered yet"]
 pub struct Delivery {
-    /// The message's id. As an [`Id`](crate::api::Id), it has the 32 digits that the recipient sees.
+    /// The message's id, which the recipient sees too.
     pub id: MessageId,
     /// The furthest state that the message has reached.
     pub state: MessageState,
@@ -46,7 +46,7 @@ pub struct Sending {
 }
 
 impl Sending {
-    /// The message's id. As an [`Id`](crate::api::Id), it has the 32 digits that the recipient sees.
+    /// The message's id, which the recipient sees too.
     #[must_use]
     pub fn id(&self) -> MessageId {
         self.id

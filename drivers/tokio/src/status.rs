@@ -100,7 +100,7 @@ impl StoreHealth {
 /// A message of this node that is under way.
 #[derive(Clone, Debug)]
 pub struct Waiting {
-    /// The message's id. As an [`Id`](crate::api::Id), it has the 32 digits that the recipient sees.
+    /// The message's id, which the recipient sees too.
     pub id: MessageId,
     /// The recipient.
     pub to: PublicKey,

@@ -65,10 +65,11 @@ name! {
     Commit, 8
 }
 name! {
-    /// The 16-byte identity of an envelope, computed from its bytes and never transmitted with it.
+    /// Names a message at its sender. Only its [reference](Self::reference) tells that node's messages apart and
+    /// reaches the recipient.
     ///
-    /// Only its [reference](Self::reference) tells a node's messages apart and reaches the recipient, so it displays as
-    /// those 16 digits. They begin the id that both ends show, which [`sent_by`](Self::sent_by) gives.
+    /// From a client, an engine or a device, it is the id that the recipient sees. From a bare core, its second half
+    /// is local, and [`sent_by`](Self::sent_by) gives that id.
     MessageId, 16
 }
 name! {
@@ -76,19 +77,7 @@ name! {
     Stamp, 8
 }
 
-shown_in_hex!(Handle, Reference, Sid, Commit, Stamp);
-
-impl fmt::Display for MessageId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Display::fmt(&self.reference(), f)
-    }
-}
-
-impl fmt::Debug for MessageId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "MessageId({self})")
-    }
-}
+shown_in_hex!(Handle, Reference, Sid, Commit, MessageId, Stamp);
 
 impl Handle {
     /// The value that stands for "no destination" in a header.

@@ -37,8 +37,7 @@ pub struct Manner {
 impl<K: Keys> Engine<K> {
     /// Queues a message. On a durable node, it is neither safe nor sent until its record is stored.
     ///
-    /// Like every `MessageId` that the engine gives out, the result converts to the [`Id`](crate::api::Id) that the
-    /// recipient sees.
+    /// Like every `MessageId` that the engine gives out, the result is the id that the recipient sees.
     ///
     /// # Errors
     /// After [`Refusal::Backpressure`], poll and call again. After [`Refusal::Full`], wait until a message settles.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::{Value, from_value, json};
 use tokio::io::{AsyncBufReadExt, BufReader};
-use tom::api::{Hex, Id, Request};
+use tom::api::{Hex, Request};
 use tom::{Client, Held, Identity, Service};
 
 type Fallible<T> = Result<T, Box<dyn std::error::Error>>;
@@ -50,7 +50,7 @@ impl Door {
         match field("do") {
             "send" => {
                 let delivery = self.node.deliver(field("to"), field("text")).await?;
-                return Ok(json!({ "id": Id::from(delivery.id) }));
+                return Ok(json!({ "id": delivery.id.to_string() }));
             }
             "take" => return Ok(json!(self.hold().await?.take().text())),
             "take_id" => return Ok(json!(self.hold().await?.take().id.to_string())),

@@ -32,9 +32,9 @@ fn a_reference_is_the_first_half_of_a_message_id() {
 fn an_id_is_the_reference_and_then_the_sender() {
     let sent = MessageId([1, 2, 3, 4, 5, 6, 7, 8, 9, 9, 9, 9, 9, 9, 9, 9]);
     let id = sent.sent_by(Handle([0xAA; 8]));
-    assert_eq!(format!("{sent}"), "0102030405060708");
     assert_eq!(format!("{id}"), "0102030405060708aaaaaaaaaaaaaaaa");
     let bytes = id.id_bytes();
+    assert_eq!(format!("{}", MessageId(bytes)), format!("{id}"));
     assert_eq!(
         bytes,
         0x0102_0304_0506_0708_aaaa_aaaa_aaaa_aaaa_u128.to_be_bytes()
