@@ -53,7 +53,9 @@ pub(crate) const TRACE: u8 = 0x04;
 
 /// The NACK code for an unknown session or prekey.
 pub(crate) const NO_KEY: u8 = 1;
+pub(crate) const NACK_TOO_BIG: u8 = 2;
 pub(crate) const NACK_FULL: u8 = 3;
+pub(crate) const NACK_NO_ROUTE: u8 = 4;
 /// The offset of the code in a NACK.
 pub(crate) const NACK_CODE_AT: usize = 23;
 /// The place of `dst` in a header.

@@ -6,11 +6,14 @@ mod answers;
 mod caller;
 mod custody;
 mod flow;
+mod forwarding;
+mod gossip;
 mod grants;
 mod homes;
 mod hybrid;
 mod layout;
 mod lies;
+mod links;
 mod malformed;
 mod member;
 mod neighbours;
@@ -91,7 +94,10 @@ impl Setting for Dialogue {
         neighbours::CASES,
         neighbours::LEAF_CASES,
         neighbours::OPEN_CASES,
+        links::CASES,
         member::CASES,
+        forwarding::CASES,
+        gossip::CASES,
         open::CASES,
         custody::CASES,
         accounts::CASES,

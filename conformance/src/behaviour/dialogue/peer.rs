@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
 use super::{ASKS, MARK, ORIG, PAD};
-use crate::behaviour::{Node, require};
+use crate::behaviour::{Node, check, require};
 use crate::craft::*;
 
 /// The life of a peer's envelopes, in seconds.
@@ -214,8 +214,10 @@ impl ScriptedPeer {
             }
             NACK => {
                 node.note(&format!("peer {} gets NACK {}", self.number, head["code"]));
-                self.nacks
-                    .insert(unhex(&head["ref"])?, envelope[NACK_CODE_AT]);
+                let (code, arg) = (envelope[NACK_CODE_AT], &envelope[NACK_CODE_AT + 1..]);
+                let is_right = matches!(code, NO_KEY | NACK_TOO_BIG) || arg == [0; 4];
+                check("ENV-18", is_right, "`arg` 0 with FULL and NO_ROUTE")?;
+                self.nacks.insert(unhex(&head["ref"])?, code);
             }
             RESP => _ = self.resps.insert(unhex(&head["ref"])?, envelope),
             SEAL => self.on_seal(node, envelope, head)?,

@@ -26,7 +26,7 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "basics", "sensor client me
 };
 
 pub(super) const LEAF_CASES: &[Case<Dialogue>] = cases! { "basics", "sensor client";
-    leaf_forwards_nothing: "RTE-8",
+    leaf_forwards_nothing: "RTE-8 RTE-34",
 };
 
 pub(super) const SAME_ID_CASES: &[Case<Dialogue>] = cases! { "basics", "client member";
@@ -467,7 +467,8 @@ fn leaf_forwards_nothing(d: &mut Dialogue) -> Result<()> {
     d.start_behind_relays()?;
     let neighbour = d.peers[RELAYS[1]].identity.clone();
     let seal = seal_until(d, &neighbour, d.node.unix() + 600)?;
-    expect_nothing(d, &[("RTE-8", "for another node", seal.bytes)])?;
+    expect_nothing(d, &[("RTE-8", "for another node", seal.bytes.clone())])?;
+    check("RTE-34", d.nack_for(&seal).is_none(), "no NACK from a leaf")?;
     let is_quiet = d.relays.iter().all(|it| it.copies.is_empty());
     check("RTE-8", is_quiet, "it not to be forwarded")
 }
