@@ -201,7 +201,10 @@ impl Router<'_> {
             } else {
                 via.rank.max(rank)
             };
-            via.at = now;
+            // A proven route keeps the time of its proof, or hearsay would prolong the vouching. Spec RTE-18.
+            if via.source == Source::Answer {
+                via.at = now;
+            }
             return;
         }
         add(

@@ -17,6 +17,7 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "forwarding", "member";
     passed_returns_once: "LNK-20 RTE-49 RTE-50",
     way_back_lasts_a_day: "RTE-9",
     only_the_out_link_is_proven: "RTE-11 RTE-18 RTE-21",
+    answers_do_not_renew_a_proof: "RTE-18",
     long_frame_waits_for_hello: "ENV-8 LNK-9",
     every_link_takes_a_short_frame: "LNK-11",
     trace_needs_room_for_eight_relays: "LNK-6 LNK-15",
@@ -77,6 +78,16 @@ fn forward_over(d: &mut Dialogue, relay: usize, flags: u8) -> Result<Sealed> {
     let is_forwarded = has_got(d, relay, &copy);
     check("RTE-1", is_forwarded, "the copy at the only relay")?;
     Ok(copy)
+}
+
+/// The relay claims a link to each destination that the node has asked it for.
+fn answer_probes(d: &mut Dialogue, relay: usize) -> Result<()> {
+    for probe in d.bodies(relay, REACH_ASK) {
+        if let [question @ .., _ttl] = probe.as_slice() {
+            d.datagram(relay, &frame(REACH_ANSWER, &cat![question, [1]]))?;
+        }
+    }
+    Ok(())
 }
 
 fn copy_without_a_way_may_come_again(d: &mut Dialogue) -> Result<()> {
@@ -150,11 +161,7 @@ fn copy_keeps_its_out_link(d: &mut Dialogue) -> Result<()> {
     let nearer = add_relay(d, "11.0.3.1")?;
     d.node.note("a second copy makes the node probe");
     give_copy(d, &stranger, P, SHORT)?;
-    for probe in d.bodies(nearer, REACH_ASK) {
-        if let [question @ .., _ttl] = probe.as_slice() {
-            d.datagram(nearer, &frame(REACH_ANSWER, &cat![question, [1]]))?;
-        }
-    }
+    answer_probes(d, nearer)?;
     d.link_is(chosen, "writable")?;
     d.wait(LONGEST_HOLD)?;
     check(
@@ -255,6 +262,21 @@ fn only_the_out_link_is_proven(d: &mut Dialogue) -> Result<()> {
     skip(d, HOUR)?;
     let has_lapsed = !vouches(d, &direct)?;
     check("RTE-18", has_lapsed, "it to vouch for an hour at most")
+}
+
+fn answers_do_not_renew_a_proof(d: &mut Dialogue) -> Result<()> {
+    start(d)?;
+    let relay = add_relay(d, "11.0.2.1")?;
+    let copy = forward_over(d, relay, P)?;
+    d.give(relay, &copy.ack())?;
+    let (nonce, ttl) = (2, 2);
+    for _ in 0..6 {
+        skip(d, 11 * MINUTE)?;
+        d.datagram(ANN, &frame(REACH_ASK, &cat![copy.bytes[DST], [nonce, ttl]]))?;
+        answer_probes(d, relay)?;
+    }
+    let has_lapsed = !vouches(d, &copy)?;
+    check("RTE-18", has_lapsed, "no vouching an hour after the proof")
 }
 
 /// Starts a node with a link to Ben that has not brought a HELLO yet. Returns Ben's handle.
