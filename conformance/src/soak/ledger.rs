@@ -100,6 +100,7 @@ struct Message {
     state: String,
     delivery: Option<Delivery>,
     is_confirmed: bool,
+    is_read: bool,
 }
 
 /// All messages of a trial.
@@ -145,6 +146,7 @@ impl Ledger {
         match (input["is"].as_str(), named) {
             (Some("send"), _) => self.submitted(at, step, input, due)?,
             (Some("taken"), Some(place)) => self.messages[place].is_confirmed = true,
+            (Some("read"), Some(place)) => self.messages[place].is_read = true,
             _ => {}
         }
         for event in &step.events {
@@ -185,6 +187,16 @@ impl Ledger {
             }
         }
         Ok(())
+    }
+
+    /// Finds a message that was read, and whose sender has not said so.
+    pub(super) fn check_read_receipts(&self) -> Result<(), Violation> {
+        let is_missing = |message: &Message| message.is_read && message.state != "read";
+        let Some(place) = self.messages.iter().position(is_missing) else {
+            return Ok(());
+        };
+        let got = &self.messages[place].state;
+        Err(self.of_message(place, "CNT-8", "the state read", got))
     }
 
     fn check_deadline(&self, place: usize, now: u64) -> Result<(), Violation> {
@@ -263,6 +275,7 @@ impl Ledger {
             state: "pending".to_owned(),
             delivery: None,
             is_confirmed: false,
+            is_read: false,
         });
         self.unsettled.push(place);
         match self
@@ -375,7 +388,9 @@ impl Ledger {
                 "no proof before its recipient has confirmed it",
                 got,
             )),
-            "read" => Err(self.of_message(place, "CNT-8", "nobody has read it", got)),
+            "read" if !message.is_read => {
+                Err(self.of_message(place, "CNT-8", "nobody has read it", got))
+            }
             "expired" if now.abs_diff(message.expires) > EXPIRY_TOLERANCE => {
                 let expected = format!("it expires at {}", time(message.expires));
                 Err(self.of_message(place, "DLV-3", &expected, got))
@@ -383,7 +398,7 @@ impl Ledger {
             "expired" if message.due != Due::Never => {
                 Err(self.of_message(place, "DLV-1", "a proof", got))
             }
-            "delivered" | "expired" => self.settled(place, now, state),
+            "delivered" | "read" | "expired" => self.settled(place, now, state),
             _ => {
                 state.clone_into(&mut self.messages[place].state);
                 Ok(())

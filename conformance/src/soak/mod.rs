@@ -22,7 +22,7 @@ mod wire;
 use crate::judge::{Diff, Status};
 use crate::output::{remark, to_stderr};
 use crate::profile::Profile;
-use crate::run::{Outcome, Tally};
+use crate::run::{Outcome, Support, Tally};
 use scenarios::Scenario;
 use step::{Player, Unsupported};
 use trial::Trial;
@@ -74,7 +74,12 @@ pub(crate) fn run(tally: &mut Tally<'_>, seed: u64) {
             status: verdict.status,
             diff: verdict.diff,
         };
-        let status = tally.add(outcome, tally.usual_support());
+        let support = if scenario.has_small_tables && tally.is_claimed() {
+            Support::Optional
+        } else {
+            tally.usual_support()
+        };
+        let status = tally.add(outcome, support);
         remark!("{}, {} messages", status.word(), verdict.messages);
     }
 }

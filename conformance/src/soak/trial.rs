@@ -1,6 +1,6 @@
 //! One run of a scenario. It drives a village, and has each step checked as time passes.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng, SeedableRng};
 use serde_json::{Value, json};
@@ -64,7 +64,7 @@ impl Trial {
 
     /// Plays a scenario to its end, with `player` as the port.
     pub(super) fn play(&mut self, scenario: &Scenario, player: Player) -> Result<()> {
-        self.seat("port", player, scenario.is_durable)?;
+        self.seat("port", player, &scenario.config())?;
         (scenario.script)(self)?;
         self.recover()
     }
@@ -73,23 +73,27 @@ impl Trial {
     pub(super) fn add(&mut self, name: &str, profile: Profile) -> Result<usize> {
         self.sender
             .allow_window(if profile == Profile::Full { 1_024 } else { 128 });
-        self.seat(name, Player::core(profile), false)
+        self.seat(name, Player::core(profile), &Value::Null)
     }
 
     /// The same for a durable full node.
     pub(super) fn add_durable(&mut self, name: &str) -> Result<usize> {
         self.sender.allow_window(1_024);
-        self.seat(name, Player::core(Profile::Full), true)
+        self.seat(
+            name,
+            Player::core(Profile::Full),
+            &json!({ "durable": true }),
+        )
     }
 
-    fn seat(&mut self, name: &str, player: Player, is_durable: bool) -> Result<usize> {
+    fn seat(&mut self, name: &str, player: Player, config: &Value) -> Result<usize> {
         let at = self.tallies.len();
-        self.village.seat(player, is_durable)?;
+        self.village.seat(player, config)?;
         self.tallies.push(Tally::default());
         self.ledger.add(Party {
             name: name.to_owned(),
             pk: self.village.pk(at).to_owned(),
-            is_durable,
+            is_durable: config["durable"] == true,
         });
         Ok(at)
     }
@@ -183,6 +187,17 @@ impl Trial {
             slice = longer(slice);
         }
         Ok(())
+    }
+
+    /// An application marks its latest message as read, and the sender has to learn of that.
+    pub(super) fn read(&mut self, at: usize) -> Result<()> {
+        let mut events = self.village.steps(at).iter().flat_map(|it| &it.events);
+        let latest = events.rfind(|it| it["is"] == "deliver");
+        let latest = latest.context("no message to read")?;
+        let read = json!({ "is": "read", "from": latest["from"], "message": latest["message"] });
+        self.village.input(at, read)?;
+        self.wait(10 * SECOND)?;
+        Ok(self.ledger.check_read_receipts()?)
     }
 
     fn advance(&mut self, ms: u64) -> Result<()> {

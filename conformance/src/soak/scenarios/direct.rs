@@ -3,10 +3,10 @@
 use anyhow::Result;
 use tom_core::config::Profile::Leaf;
 
-use super::super::ledger::Due::{AfterRecovery, InSession, Within};
+use super::super::ledger::Due::{self, AfterRecovery, InSession, Within};
 use super::super::trial::{MINUTE, PORT, SECOND, Trial};
 use super::{PROMPT, add_neighbour, establish};
-use crate::craft::LONGEST_PAYLOAD;
+use crate::craft::{ENVELOPE, LONGEST_PAYLOAD, RESP, split_frames, unframed};
 
 /// Lengths at which a block, a cipher's block or a length field ends.
 const EDGES: [usize; 14] = [
@@ -129,6 +129,45 @@ pub(super) fn slow_application(trial: &mut Trial) -> Result<()> {
     Ok(())
 }
 
+pub(super) fn small_tables(trial: &mut Trial) -> Result<()> {
+    let peer = add_neighbour(trial)?;
+    establish(trial, PORT, peer)?;
+    trial.storm(5);
+    send_many(trial, [peer, PORT], 300)?;
+    trial.exchange([PORT, peer], 50, 100, AfterRecovery)?;
+    trial.recover()?;
+    trial.wait(2 * MINUTE)?;
+    establish(trial, peer, PORT)
+}
+
+pub(super) fn first_burst(trial: &mut Trial) -> Result<()> {
+    const DUE: Due = Within(20 * SECOND);
+    let peer = add_neighbour(trial)?;
+    for replies in [0, 4] {
+        for loser in [PORT, peer] {
+            start_afresh(trial, peer)?;
+            let mut is_first = true;
+            trial.village.lose(move |from, _, datagram| {
+                let has_resp = split_frames(datagram)
+                    .any(|(ftype, body)| ftype == ENVELOPE && unframed(body, RESP).is_some());
+                from == loser && has_resp && std::mem::take(&mut is_first)
+            });
+            for _ in 0..replies {
+                trial.send(PORT, peer, DUE)?;
+            }
+            trial.send(peer, PORT, DUE)?;
+            trial.wait(100)?;
+            // More than the port's quota for 0-RTT messages.
+            for _ in 0..40 {
+                trial.send(peer, PORT, DUE)?;
+            }
+            trial.wait(SECOND)?;
+            trial.recover()?;
+        }
+    }
+    Ok(())
+}
+
 pub(super) fn long_messages(trial: &mut Trial) -> Result<()> {
     const LONGEST: usize = 65_399;
     let peer = add_neighbour(trial)?;
@@ -145,6 +184,26 @@ pub(super) fn long_messages(trial: &mut Trial) -> Result<()> {
         trial.send_bytes(PORT, peer, len, AfterRecovery)?;
         trial.send_bytes(peer, PORT, len, AfterRecovery)?;
         trial.wait(SECOND)?;
+    }
+    Ok(())
+}
+
+pub(super) fn wide_window(trial: &mut Trial) -> Result<()> {
+    let peer = add_neighbour(trial)?;
+    establish(trial, PORT, peer)?;
+    for _ in 0..200 {
+        trial.send(PORT, peer, InSession)?;
+    }
+    Ok(())
+}
+
+pub(super) fn read_receipts(trial: &mut Trial) -> Result<()> {
+    let peer = add_neighbour(trial)?;
+    // The first message is a 0-RTT message, and the others come in a session.
+    for _ in 0..4 {
+        trial.send(peer, PORT, PROMPT)?;
+        trial.wait(SECOND)?;
+        trial.read(PORT)?;
     }
     Ok(())
 }

@@ -5,6 +5,7 @@ mod outages;
 mod relayed;
 
 use anyhow::Result;
+use serde_json::{Value, json};
 use tom_core::config::Profile::Full;
 
 use super::ledger::Due;
@@ -21,7 +22,9 @@ pub(super) struct Scenario {
     pub(super) name: &'static str,
     pub(super) comment: &'static str,
     /// Whether the port keeps its sessions and messages over a restart.
-    pub(super) is_durable: bool,
+    is_durable: bool,
+    /// Whether it sets capacities, which a port may decline.
+    pub(super) has_small_tables: bool,
     pub(super) script: Script,
 }
 
@@ -31,6 +34,7 @@ impl Scenario {
             name,
             comment,
             is_durable: false,
+            has_small_tables: false,
             script,
         }
     }
@@ -38,6 +42,20 @@ impl Scenario {
     const fn durable(mut self) -> Self {
         self.is_durable = true;
         self
+    }
+
+    const fn small_tables(mut self) -> Self {
+        self.has_small_tables = true;
+        self
+    }
+
+    /// The port's settings.
+    pub(super) fn config(&self) -> Value {
+        let mut config = json!({ "durable": self.is_durable });
+        if self.has_small_tables {
+            config["limits"] = json!({ "outbox": 8, "proofs": 16, "inbox": 24, "opened": 64 });
+        }
+        config
     }
 
     /// Its name in the results.
@@ -103,6 +121,28 @@ const OF_MEMBERS: &[Scenario] = &[
         "long-messages",
         direct::long_messages,
         "messages of up to 65 kB",
+    ),
+    Scenario::new(
+        "wide-window",
+        direct::wide_window,
+        "a burst that only a full node's window takes",
+    ),
+    Scenario::new(
+        "small-tables",
+        direct::small_tables,
+        "a fast sender and a port with small tables",
+    )
+    .small_tables(),
+    Scenario::new(
+        "first-burst",
+        direct::first_burst,
+        "a burst to a port with small tables, after a lost RESP",
+    )
+    .small_tables(),
+    Scenario::new(
+        "read-receipts",
+        direct::read_receipts,
+        "the port's application reads its messages",
     ),
 ];
 

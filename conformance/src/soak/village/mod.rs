@@ -63,9 +63,8 @@ impl Village {
     }
 
     /// Adds a node. Nodes are numbered from 0.
-    pub(super) fn seat(&mut self, mut player: Player, is_durable: bool) -> Result<()> {
-        let config = json!({ "durable": is_durable });
-        let reset = input::reset(player.profile, &self.rng.hex(32), &config);
+    pub(super) fn seat(&mut self, mut player: Player, config: &Value) -> Result<()> {
+        let reset = input::reset(player.profile, &self.rng.hex(32), config);
         let reply = player.ask("reset", &with(reset.clone(), self.time()))?;
         let pk = reply["pk"].as_str().with_context(|| reply.to_string())?;
         self.houses.push(House {
