@@ -18,7 +18,7 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "custody", "member";
     each_recipient_has_its_room: "CUS-16",
 };
 
-const NONCE: [u8; 4] = [9; 4];
+pub(super) const NONCE: [u8; 4] = [9; 4];
 
 /// Lets time pass, and returns the envelopes about which a holder has been asked.
 pub(super) fn checked_within(
@@ -36,7 +36,7 @@ pub(super) fn checked_within(
 }
 
 /// Ann has the node store an envelope. Returns whether it has.
-fn store(d: &mut Dialogue, envelope: &[u8]) -> Result<bool> {
+pub(super) fn store(d: &mut Dialogue, envelope: &[u8]) -> Result<bool> {
     d.datagram(ANN, &frame(STORE, &cat![NONCE, envelope]))?;
     Ok(d.bodies(ANN, STORED)
         .iter()

@@ -4,13 +4,16 @@
 mod accounts;
 mod answers;
 mod caller;
+mod clocks;
 mod custody;
 mod flow;
 mod forwarding;
 mod gossip;
 mod grants;
+mod holding;
 mod homes;
 mod hybrid;
+mod introduction;
 mod layout;
 mod lies;
 mod links;
@@ -23,8 +26,10 @@ mod peer;
 mod peer_record;
 mod ports;
 mod provider;
+mod receipts;
 mod receiving;
 mod relays;
+mod renewal;
 mod retries;
 mod search;
 mod sending;
@@ -100,6 +105,7 @@ impl Setting for Dialogue {
         gossip::CASES,
         open::CASES,
         custody::CASES,
+        holding::CASES,
         accounts::CASES,
         hybrid::CASES,
         flow::CASES,
@@ -117,6 +123,14 @@ impl Setting for Dialogue {
         answers::OPEN_CASES,
         sessions::CASES,
         sessions::CLIENT_CASES,
+        renewal::CASES,
+        renewal::MEMBER_CASES,
+        receipts::CASES,
+        receipts::SENDER_CASES,
+        clocks::CASES,
+        clocks::SENDER_CASES,
+        clocks::MEMBER_CASES,
+        introduction::CASES,
         retries::CASES,
         retries::CLIENT_CASES,
         search::CASES,
@@ -227,13 +241,16 @@ impl Dialogue {
         self.wait(u64::from(seconds) * SECOND)
     }
 
-    /// Time passes without a step, which spares the node hours of upkeep. Its relays then link again.
+    /// Time passes without a step, which spares the node hours of upkeep. Its relays, if any, then link again.
     fn sleep(&mut self, ms: u64) -> Result<()> {
         self.node.note(&format!("{} s pass", ms / SECOND));
         self.answers.clear();
         self.node.now += ms;
         self.node.feed(input::tick())?;
-        self.relink_relays()
+        if self.relays.is_some() {
+            self.relink_relays()?;
+        }
+        Ok(())
     }
 
     /// Waits as long as the reference needs, and then goes on, up to the bound, until something has happened.

@@ -1,7 +1,7 @@
 //! What a node answers its neighbours. Spec: link; overlay.
 
 use anyhow::Result;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::Dialogue;
 use super::relays::RELAYS;
@@ -90,10 +90,15 @@ fn hello_is_repeated_and_answered(d: &mut Dialogue) -> Result<()> {
 }
 
 fn find_gets_its_peer_record(d: &mut Dialogue) -> Result<()> {
-    /// The offset of the frame in the body of a REPLY.
-    const ANSWER_AT: usize = 13;
     let neighbour = d.start_in_open_network()?;
     d.wait(10 * SECOND)?;
+    find_record(d, neighbour).map(drop)
+}
+
+/// A neighbour asks for the node's peer record. Returns its fields.
+pub(super) fn find_record(d: &mut Dialogue, neighbour: usize) -> Result<Value> {
+    /// The offset of the frame in the body of a REPLY.
+    const ANSWER_AT: usize = 13;
     let (route_nonce, find_nonce) = (d.node.rng.bytes(4), d.node.rng.bytes(4));
     let handle = d.node.identity.handle.clone();
     let find = frame(FIND, &cat![find_nonce, handle]);
@@ -123,9 +128,9 @@ fn find_gets_its_peer_record(d: &mut Dialogue) -> Result<()> {
         "its own peer record",
     )?;
     let ask = json!({ "bytes": hex(record), "unix": d.node.unix(), "skew": 300 });
-    check(
+    require(
         "OVL-4",
-        inspect("beat", &ask).is_ok(),
+        inspect("beat", &ask).ok(),
         "a peer record that is valid and fresh",
     )
 }

@@ -4,6 +4,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::accounts::{add_neighbour, envelope};
+use super::neighbours::find_record;
 use super::relays::ROUTES;
 use super::{ANN, Dialogue, bytes};
 use crate::behaviour::{Case, HOUR, MINUTE, OrNote, SECOND, check, require};
@@ -14,6 +15,8 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "open", "member";
     lists_are_mended_and_kept_true: "RNG-17 RNG-18",
     only_a_stranger_shows_that_it_serves: "OVL-12 OVL-21",
     prekeys_follow_each_other: "PRE-6 PRE-8 PRE-10",
+    prekey_is_wiped_after_two_days: "PRE-3 PRE-6",
+    peer_record_is_signed_every_five_minutes: "OVL-4",
     prekey_from_the_future_is_not_announced: "PRE-11",
     neighbour_gets_limited_answers: "OVL-8",
     closed_peer_gets_no_open_frames: "OVL-40",
@@ -188,6 +191,44 @@ fn prekeys_follow_each_other(d: &mut Dialogue) -> Result<()> {
         d.nack_for(&confused) == Some(NO_KEY),
         "NO_KEY for another key with a known id",
     )
+}
+
+fn prekey_is_wiped_after_two_days(d: &mut Dialogue) -> Result<()> {
+    start(d)?;
+    add_client(d, "11.0.0.1")?;
+    let first = prekey(d)?;
+    d.sleep(48 * HOUR - 5 * MINUTE)?;
+    let in_time = seal_to(d, &first)?;
+    check("PRE-6", d.is_proven(&in_time), "a prekey to work for 48 h")?;
+    d.wait(6 * MINUTE)?;
+    let late = seal_to(d, &first)?;
+    check(
+        "PRE-3",
+        d.nack_for(&late) == Some(NO_KEY),
+        "NO_KEY for a prekey that is over 48 h old",
+    )
+}
+
+fn peer_record_is_signed_every_five_minutes(d: &mut Dialogue) -> Result<()> {
+    /// Half a network epoch, and the seconds that an answer takes.
+    const OLDEST_S: u64 = 303;
+    start(d)?;
+    // A stranger's dial would change the record, as it shows that the node serves.
+    d.is_dialling = true;
+    add_client(d, "11.0.0.1")?;
+    d.wait(4 * MINUTE)?;
+    // A new neighbour leaves the record as it is, and must not put off the next signature.
+    add_client(d, "11.0.1.1")?;
+    for _ in 0..12 {
+        d.wait(30 * SECOND)?;
+        let signed = find_record(d, ANN)?["time"].as_u64();
+        check(
+            "OVL-4",
+            signed.is_some_and(|at| at + OLDEST_S >= d.node.unix().into()),
+            "a peer record that is at most five minutes old",
+        )?;
+    }
+    Ok(())
 }
 
 fn prekey_from_the_future_is_not_announced(d: &mut Dialogue) -> Result<()> {

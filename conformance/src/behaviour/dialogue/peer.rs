@@ -65,6 +65,8 @@ pub(super) struct ScriptedPeer {
     pub(super) features: u32,
     pub(super) forwards: bool,
     pub(super) link: u32,
+    /// The longest envelope that it takes in a session.
+    pub(super) max_envelope: u16,
     pub(super) proves: fn(&Heard) -> bool,
     /// Whether its RESPs reach the node.
     pub(super) responds: bool,
@@ -83,7 +85,7 @@ pub(super) struct ScriptedPeer {
     /// The newest first.
     pair_keys: Vec<Value>,
     /// SEALs under a key that it does not have yet.
-    unread: Vec<Vec<u8>>,
+    pub(super) unread: Vec<Vec<u8>>,
     sessions: Vec<OwnSession>,
 }
 
@@ -96,6 +98,7 @@ impl ScriptedPeer {
             features,
             forwards: features != 0,
             link: 0,
+            max_envelope: u16::MAX,
             proves: |heard| !heard.is_question(),
             responds: true,
             answers_pings: true,
@@ -130,7 +133,7 @@ impl ScriptedPeer {
                 .seal(&node.identity, &ephemeral, node.unix() + LIFETIME, content);
         ask["pairKey"] = json!(key);
         if offers_session {
-            ask["fields"] = with(ask["fields"].take(), session_terms());
+            ask["fields"] = with(ask["fields"].take(), self.session_terms());
             ask = offering(ask)?;
         }
         Sealed::make("seal", ask)
@@ -169,6 +172,10 @@ impl ScriptedPeer {
             None,
         );
         Ok(())
+    }
+
+    fn session_terms(&self) -> Value {
+        json!({ "persists": true, "window": 1_024, "maxEnvelope": self.max_envelope })
     }
 
     fn add_session(&mut self, session: Session, terms: &Value, key: Option<Value>) {
@@ -239,7 +246,7 @@ impl ScriptedPeer {
         let secret = unhex(&opened["ackSecret"]).unwrap_or_default();
         let sealed = Sealed::new(seal, secret, opened["payload"].clone())?;
         if !sealed.fields["sid"].is_null() && !self.resps.contains_key(&sealed.reference) {
-            ask["fields"] = session_terms();
+            ask["fields"] = self.session_terms();
             ask = accepting(ask)?;
             ask["ephemeral"] = node.rng.hex(32).into();
             let keys = inspect("answer", &ask)?;
@@ -307,10 +314,6 @@ impl ScriptedPeer {
         self.heard.push(heard);
         Ok(())
     }
-}
-
-fn session_terms() -> Value {
-    json!({ "persists": true, "window": 1_024, "maxEnvelope": 65_535 })
 }
 
 /// The start of a content, in hex and as text.

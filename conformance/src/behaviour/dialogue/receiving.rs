@@ -37,7 +37,7 @@ const UNKNOWN_CONTENT_TYPE: u8 = 31;
 /// A node that keeps order may hold a message so long for an earlier one.
 const LONGEST_GAP: u64 = MINUTE + SECOND;
 
-fn with_orig(orig: &[u8], payload: &[u8]) -> Vec<u8> {
+pub(super) fn with_orig(orig: &[u8], payload: &[u8]) -> Vec<u8> {
     cat![[ASKS | ORIG | BYTES], orig, payload]
 }
 
@@ -72,7 +72,7 @@ fn is_proven_again(d: &mut Dialogue, peer: usize, sealed: &Sealed) -> Result<boo
 }
 
 /// A SEAL of Ann that expires then.
-fn seal_until(d: &mut Dialogue, to: &Peer, expiry: u32) -> Result<Sealed> {
+pub(super) fn seal_until(d: &mut Dialogue, to: &Peer, expiry: u32) -> Result<Sealed> {
     let ephemeral = d.node.rng.hex(32);
     let ann = &d.peers[ANN].identity;
     Sealed::make("seal", ann.seal(to, &ephemeral, expiry, &bytes(b"text")))
