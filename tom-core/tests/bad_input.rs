@@ -245,7 +245,18 @@ fn a_flood_of_questions_is_limited() {
     assert_eq!(lab.out.iter().filter(|(link, _)| *link == far).count(), 1);
 }
 
+// Covers: LNK-24
+#[test]
+fn the_ninth_question_of_a_burst_is_not_answered() {
+    let mut lab = Lab::new(Options::starved(5));
+    lab.link(NEAR, *Forger::new(1).public());
+    let mut verdicts = (0..10).map(|nonce| lab.tell(NEAR, &lab::ask([7; 8], nonce)));
+    let limited = Verdict::Dropped(DropReason::RateLimited);
+    assert_eq!(verdicts.position(|it| it == limited), Some(8));
+}
+
 /// Neighbours that take nothing and send much fill their own share, nobody else's.
+// Covers: MEM-3
 #[test]
 fn stalled_links_starve_nobody() {
     let limits = Capacities::minimum().links(4).jobs(128);

@@ -201,3 +201,41 @@ fn a_long_message_goes_soon_after_a_long_silence() {
         assert!(took.is_some(), "{minutes} min: {:?}", village.state(0, id));
     }
 }
+
+// Covers: DLV-27
+#[test]
+fn the_longest_payload_is_134_bytes_shorter_than_the_longest_envelope() {
+    let mut village = Village::of(1, 1);
+    let sender = village.add(Settings::default().max_envelope(1_200));
+    village.send(sender, 0, &filled(1_066));
+    let verdict = village.try_send(sender, Outgoing::new(village.key(0), &filled(1_067)));
+    let too_long = Misuse::TooLong { max: 1_066 };
+    assert_eq!(verdict, Verdict::Refused(Refusal::Misuse(too_long)));
+}
+
+// Covers: DLV-24
+#[test]
+fn a_first_message_is_held_if_its_seal_would_exceed_1200_bytes() {
+    let first_envelope = |len| {
+        let mut village = Village::row(2, 1);
+        village.keep_sent = true;
+        village.send(0, 1, &filled(len));
+        village.carried(0)[0].len()
+    };
+    assert_eq!(first_envelope(1_074), 1_200);
+    assert!(first_envelope(1_075) < 200, "only the session request");
+}
+
+// Covers: DLV-37
+#[test]
+fn a_message_that_is_too_long_for_the_session_requests_no_other() {
+    let mut village = Village::of(1, 1);
+    let leaf = village.add_sized(Settings::leaf(), Size::Leaf);
+    village.link(0, leaf, Wire::default());
+    village.send(0, leaf, &filled(4_000));
+    village.run(Span::from_secs(1));
+    assert_eq!(village.sessions(0), 1);
+    village.keep_sent = true;
+    village.run(Span::from_secs(180));
+    assert!(village.carried(0).is_empty());
+}

@@ -101,6 +101,7 @@ fn taken_alone_is_relayed() {
 }
 
 /// DLV-1, RTE-36: a relay that says everything it can say settles nothing.
+// Covers: RTE-36
 #[test]
 fn no_word_of_a_relay_settles_a_message() {
     let mut village = Village::row(3, 4);

@@ -55,6 +55,7 @@ fn one_shot_with_a_lost_ack_is_acknowledged_again_and_delivered_once() {
 }
 
 /// DLV-17: the same in session.
+// Covers: DLV-30
 #[test]
 fn session_message_with_a_lost_ack_is_acknowledged_again_and_delivered_once() {
     ack_lost(2, true, DropReason::Replay);

@@ -367,3 +367,19 @@ fn session_survives_a_restart_of_either_end() {
             .is_some_and(|got| got.in_session)
     );
 }
+
+/// Relays may remember every attempt of the old envelope.
+// Covers: SES-33
+#[test]
+fn a_restored_message_leaves_in_a_new_envelope() {
+    let mut village = pair(5);
+    village.deafen(0, village.links(0, 1)[0], true);
+    let id = village.send(0, 1, b"open");
+    assert_eq!(reference(&village.carried(0)[0]), id.reference());
+    village.restart(0, true);
+    village.houses[0].sent.clear();
+    village.link(0, 1, Wire::default());
+    village.run(Span::from_secs(5));
+    assert!(village.is_delivered(0, id));
+    assert_ne!(reference(&village.carried(0)[0]), id.reference());
+}

@@ -1,8 +1,9 @@
 //! Nobody knows the map: ways are found by asking, by walking, and by what brought proofs back.
 
+use crate::common::node::Size;
 use crate::common::wire::{framed, keep_frames, kind, lose_envelopes};
-use crate::common::{Village, Wire, up};
-use tom_core::api::{LinkId, MessageState};
+use crate::common::{Village, Wire, small, up};
+use tom_core::api::{Event, LinkId, MessageState};
 use tom_core::config::{Profile, Settings};
 use tom_core::error::DropReason;
 use tom_core::time::Span;
@@ -256,7 +257,7 @@ fn neighbour_that_begins_to_forward_wakes_a_waiting_message() {
     );
 }
 
-/// RTE-36.
+// Covers: RTE-36
 #[test]
 fn message_that_is_sealed_again_after_nack_full_avoids_that_relay() {
     let (sender, recipient, first, second) = (0, 1, 2, 3);
@@ -395,4 +396,21 @@ fn cut_recipient_is_not_vouched_for() {
         "{took:?}"
     );
     assert_eq!(village.times(2, b"two"), 1);
+}
+
+// Covers: LNK-33, LNK-34
+#[test]
+fn two_nodes_with_one_key_hear_of_it_from_their_neighbour() {
+    let mut village = Village::of(1, 16);
+    let twins = [(); 2].map(|()| {
+        let twin = village.add_keyed(Settings::default(), Size::Heap(small()), [7; 32], true);
+        village.link(twin, 0, Wire::default());
+        twin
+    });
+    village.run(Span::from_secs(10));
+    let warning = Event::Twin { by: village.key(0) };
+    for twin in twins {
+        let events = village.houses[twin].events.iter();
+        assert_eq!(events.filter(|(_, event)| *event == warning).count(), 1);
+    }
 }

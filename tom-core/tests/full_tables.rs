@@ -4,6 +4,7 @@
     reason = "a test looks for one kind of thing"
 )]
 
+use crate::common::wire::framed;
 use crate::common::{Village, Wire, small};
 use tom_core::api::{Command, Input, LinkEvent, LinkId, MessageState, Outgoing, Verdict};
 use tom_core::config::Settings;
@@ -366,4 +367,41 @@ fn smallest_tables_deliver_in_the_end() {
         assert_eq!(village.times(2, &[n; 100]), 1);
     }
     village.assert_sound();
+}
+
+// Covers: DLV-25
+#[test]
+fn a_message_that_needs_a_session_does_not_get_the_last_place_in_the_outbox() {
+    let mut village = Village::new(1);
+    village.add_with(Settings::default(), small().outbox(8).proofs(16));
+    village.add(Settings::default());
+    for n in 0..7 {
+        village.send(0, 1, &[n]);
+    }
+    let long = Outgoing::new(village.key(1), &[0; 2_000]);
+    assert_eq!(village.try_send(0, long), full(TableName::Outbox, 8));
+    village.send(0, 1, b"needs no request");
+}
+
+// Covers: SES-26
+#[test]
+fn a_full_inbox_refuses_data_before_its_tag_is_checked() {
+    let mut village = Village::new(1);
+    village.keep_sent = true;
+    village.add(Settings::default());
+    village.add_with(Settings::default(), small().inbox(8));
+    let (_, link) = village.link(0, 1, Wire::default());
+    village.send(0, 1, b"first");
+    village.run(Span::from_secs(1));
+    village.houses[1].takes = false;
+    let mut verdicts = Vec::new();
+    for n in 0..9 {
+        village.send(0, 1, &[n]);
+        let mut forged = village.carried(0).pop().unwrap();
+        *forged.last_mut().unwrap() ^= 1;
+        verdicts.push(village.inject(1, link, &framed(&forged)));
+        village.run(Span::from_millis(20));
+    }
+    assert_eq!(verdicts[..8], [Verdict::Dropped(DropReason::BadTag); 8]);
+    assert_eq!(verdicts[8], Verdict::Dropped(DropReason::InboxFull));
 }

@@ -203,6 +203,7 @@ fn dial_whose_link_finds_no_room_is_repeated() {
 }
 
 /// SES-30: both ends send their first message at the same time: two handshakes cross.
+// Covers: SES-30
 #[test]
 fn crossed_handshakes_leave_both_able_to_send_in_session() {
     for seed in 0..10 {

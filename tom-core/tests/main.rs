@@ -41,6 +41,7 @@ mod predecessor_failures;
 mod prekeys;
 mod radio;
 mod read_and_expiry;
+mod retries;
 mod return_routes;
 mod ring;
 mod secrecy;

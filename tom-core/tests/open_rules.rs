@@ -1,6 +1,7 @@
 //! What a node of the open network does with a neighbour that says just what a test makes it say.
 //! Spec: overlay.
 
+mod broadcasts;
 mod helpers;
 mod without_routing;
 
@@ -393,4 +394,31 @@ fn a_remembered_peer_makes_no_member_of_a_node_that_has_not_served() {
         village.run(Span::from_secs(3_600));
         assert_eq!(village.houses[2].node.network_status().serves, serves);
     }
+}
+
+// Covers: OVL-6
+#[test]
+fn a_peer_record_is_signed_under_its_label() {
+    let record = beat(1);
+    let (said, signature) = record.split_at(record.len() - 64);
+    let labelled = [b"tom-beat", said].concat();
+    assert_eq!(signature, keys(1).sign(&labelled).0);
+}
+
+// Covers: OVL-7
+#[test]
+fn a_peer_record_is_kept_from_skew_ahead_to_two_epochs_and_skew_behind() {
+    let is_kept = |offset: i64| {
+        let mut village = host(few());
+        let link = guest(&mut village, 1, 1);
+        let frame = made(|out| {
+            let mut frame = PeersWriter::start(out, false)?;
+            assert!(frame.push(&beat_at(2, EPOCH.saturating_add_signed(offset))));
+            frame.finish()
+        });
+        village.inject(0, link, &frame);
+        !village.houses[0].node.known_peers().is_empty()
+    };
+    let kept = [301, 300, -1_500, -1_501].map(is_kept);
+    assert_eq!(kept, [false, true, true, false]);
 }

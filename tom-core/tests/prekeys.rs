@@ -139,6 +139,7 @@ fn a_stolen_identity_opens_nothing_that_was_kept_for_it() {
     village.assert_sound();
 }
 
+// Covers: HRD-10
 #[test]
 fn who_has_lost_its_prekeys_gets_its_messages_all_the_same() {
     let mut village = friends(2);
@@ -157,6 +158,7 @@ fn who_has_lost_its_prekeys_gets_its_messages_all_the_same() {
     village.assert_sound();
 }
 
+// Covers: PRE-7
 #[test]
 fn who_is_away_for_days_is_written_to_by_its_identity_and_the_application_knows() {
     let mut village = friends(3);
@@ -222,4 +224,22 @@ fn a_burst_that_is_sealed_again_to_a_new_prekey_still_gets_a_session() {
     assert!(recorded(&village).iter().all(|(kid, _)| *kid != 0));
     let mut events = village.houses[ANN].events.iter();
     assert!(events.any(|(_, event)| matches!(event, Event::Session { .. })));
+}
+
+// Covers: PRE-1
+#[test]
+fn only_a_durable_node_announces_a_prekey() {
+    for durable in [false, true] {
+        let mut village = Village::new(5);
+        village.keep_sent = true;
+        let open = Settings::default().open(Some(NetworkSettings::default()));
+        for config in [open, open, open.durable(durable)] {
+            village.add(config);
+        }
+        village.link(ANN, BEN, Wire::default());
+        village.run(Span::from_secs(60));
+        village.send(ANN, BEN, b"hello");
+        let (kid, _) = recorded(&village).pop().unwrap();
+        assert_eq!(kid > 0, durable);
+    }
 }

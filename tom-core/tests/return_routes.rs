@@ -2,7 +2,9 @@
 
 use crate::common::wire::{acked, framed, kind, lose_envelopes, reference};
 use crate::common::{Village, Wire};
-use tom_core::api::{LinkId, Verdict};
+use crate::tape::ring::frame;
+use tom_core::api::{LinkId, MessageState, Verdict};
+use tom_core::config::Settings;
 use tom_core::error::DropReason;
 use tom_core::time::Span;
 use tom_core::wire::{Envelope, Frame, Head, Kind, NackCode, Reference, emit_nack};
@@ -101,6 +103,31 @@ fn answers_to_nothing_are_dropped_by_number() {
     let nack = nack(expiry, stranger, NackCode::NoRoute);
     let verdict = village.inject(1, link, &framed(&nack));
     assert_eq!(verdict, Verdict::Dropped(DropReason::NackUnknown));
+}
+
+// Covers: RTE-12
+#[test]
+fn a_leaf_drops_a_nack_to_nothing_as_unknown() {
+    let mut village = Village::of(1, 3);
+    let leaf = village.add(Settings::leaf());
+    let (link, _) = village.link(leaf, 0, Wire::default());
+    let expiry = village.unix() as u32 + 60;
+    let nack = nack(expiry, Reference([0xEE; 8]), NackCode::NoRoute);
+    let verdict = village.inject(leaf, link, &framed(&nack));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::NackUnknown));
+}
+
+// Covers: ENV-4
+#[test]
+fn answers_start_with_attempt_0_and_hop_8() {
+    let village = taped(1);
+    let heads = village.envelopes(2).into_iter().map(|(_, envelope)| {
+        let head = Envelope::parse(&envelope).unwrap().head;
+        (head.kind, head.attempt, head.hop)
+    });
+    let heads: Vec<_> = heads.collect();
+    assert!(heads.contains(&(Kind::Resp, 0, 8)), "{heads:?}");
+    assert!(heads.contains(&(Kind::Ack, 0, 8)), "{heads:?}");
 }
 
 fn nack(expiry: u32, reference: Reference, code: NackCode) -> Vec<u8> {
@@ -252,6 +279,23 @@ fn no_route_is_told_and_another_way_is_taken() {
         "{took:?}"
     );
     assert!(village.drops(used, DropReason::NoRoute) > 0);
+}
+
+// Covers: LNK-21
+#[test]
+fn passed_counts_at_the_sender_only_on_the_out_link() {
+    let mut village = Village::of(4, 10);
+    village.houses[1].frozen = true;
+    village.houses[2].frozen = true;
+    let (out_link, _) = village.link(0, 1, Wire::default());
+    let id = village.send(0, 3, b"hello");
+    let (other, _) = village.link(0, 2, Wire::default());
+    let passed = frame(4, &id.reference().0);
+    let verdict = village.inject(0, other, &passed);
+    assert_eq!(verdict, Verdict::Dropped(DropReason::ReceiptUnknown));
+    assert_eq!(village.state(0, id), Some(MessageState::Sent));
+    village.inject(0, out_link, &passed);
+    assert_eq!(village.state(0, id), Some(MessageState::Passed));
 }
 
 /// RTE-37: a NACK for a message on a link it did not leave over changes nothing.

@@ -6,7 +6,7 @@ use tom_core::api::{MessageState, Outgoing};
 use tom_core::config::Settings;
 use tom_core::error::DropReason;
 use tom_core::time::Span;
-use tom_core::wire::Envelope;
+use tom_core::wire::{Envelope, Frame, Frames};
 
 const DAY: i64 = 24 * 3_600;
 const TWELVE_MINUTES: i64 = 12 * 60;
@@ -230,5 +230,23 @@ fn clocks_that_are_all_set_at_once_move_all() {
         let last = messages.filter_map(|it| Some(Envelope::parse(it).ok()?.head.expiry));
         let left = i64::from(last.max().expect("a message")) - village.unix() as i64;
         assert!((DAY - 310..=DAY).contains(&left), "{at}: {left} s left");
+    }
+}
+
+// Covers: CON-20
+#[test]
+fn a_step_is_told_in_hello_at_once_and_at_each_clock_for_ten_minutes() {
+    let mut village = Village::row(2, 1);
+    village.houses[1].frozen = true;
+    village.keep_sent = true;
+    for (minutes, is_told) in [(0, true), (9, true), (2, false)] {
+        village.run(Span::from_secs(minutes * 60));
+        village.houses[0].sent.clear();
+        set(&mut village, 0, 100);
+        let now = Some(village.unix() as u32 + 100);
+        let sent = village.houses[0].sent.iter();
+        let mut frames = sent.flat_map(|(_, datagram)| Frames::new(datagram));
+        let has_hello = frames.any(|it| matches!(it, Ok(Frame::Hello(it)) if it.unix == now));
+        assert_eq!(has_hello, is_told, "{minutes} minutes later");
     }
 }

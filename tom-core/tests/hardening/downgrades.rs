@@ -132,7 +132,7 @@ fn withheld_proofs_move_no_content_out_of_a_full_window() {
     assert_eq!(kids_of_text(&village), [0_u8; 0]);
 }
 
-/// HRD-13.
+// Covers: HRD-13
 #[test]
 fn a_leaf_with_a_full_outbox_still_gets_a_new_session() {
     let mut village = Village::new(1);
@@ -172,6 +172,7 @@ fn with_prekeys() -> Village {
 }
 
 /// HRD-8, HRD-10.
+// Covers: HRD-10
 #[test]
 fn forged_nacks_do_not_make_a_sender_give_up_a_prekey() {
     let mut village = with_prekeys();

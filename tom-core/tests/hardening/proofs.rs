@@ -56,6 +56,7 @@ fn counter(data: &[u8]) -> &[u8] {
 }
 
 /// HRD-3.
+// Covers: DLV-30
 #[test]
 fn an_old_secret_does_not_prove_another_message_with_its_counter() {
     let mut village = pair(durable(), Settings::default());

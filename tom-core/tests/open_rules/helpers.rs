@@ -83,8 +83,12 @@ pub(super) fn answers(village: &Village, link: LinkId) -> Vec<u8> {
 
 /// A beat of a node that serves.
 pub(super) fn beat(n: u8) -> Vec<u8> {
+    beat_at(n, EPOCH)
+}
+
+pub(super) fn beat_at(n: u8, unix: u64) -> Vec<u8> {
     let head = BeatHead {
-        time: EPOCH as u32,
+        time: unix as u32,
         service: 3,
         serves: true,
     };

@@ -89,7 +89,7 @@ fn a_slow_line_with_small_packets_carries_any_message() {
     }
 }
 
-/// Spec DLV-45.
+// Covers: DLV-45
 #[test]
 fn a_message_that_no_link_could_carry_is_refused() {
     let too_long = |max| Err(Refusal::Misuse(Misuse::TooLong { max }));
@@ -125,7 +125,7 @@ fn a_message_that_no_link_could_carry_is_refused() {
     );
 }
 
-/// Spec LNK-35, DLV-44.
+// Covers: LNK-35, DLV-44
 #[test]
 fn retries_over_a_slow_link_follow_its_speed() {
     let mut air = Small::row(1, 2, SF9);

@@ -241,3 +241,18 @@ fn mail_from_one_sender_draws_one_return_notice() {
     );
     assert_eq!(stage.used(TableName::Outbox), 0);
 }
+
+// Covers: CUS-6
+#[test]
+fn only_a_seal_for_another_node_is_stored() {
+    let mut data = letter(70, 1);
+    data[0] = Kind::Data.vt();
+    for (envelope, is_stored) in [(letter(70, 1), true), (letter(0, 1), false), (data, false)] {
+        let mut stage = at_rest();
+        let store = store(&envelope);
+        assert_eq!(stage.tell(CLIENT, &store), USED);
+        let answer = stage.all(STORED).last().expect("STORED");
+        assert_eq!(answer.frame == holds(&store), is_stored);
+        assert_eq!(stage.used(TableName::Custody), u32::from(is_stored));
+    }
+}

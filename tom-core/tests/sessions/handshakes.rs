@@ -1,6 +1,15 @@
 //! Handshakes that are limited, repeated or forged.
 
 use super::*;
+use crate::common::node::build;
+use tom_core::crypto::{Suite, Tom1};
+use tom_core::entropy::{Drbg, Seed};
+
+fn resp_of(village: &Village, house: usize) -> Vec<u8> {
+    let mut sent = village.envelopes(house).into_iter();
+    let resp = sent.find(|(_, envelope)| kind(envelope) == Kind::Resp);
+    resp.expect("answered").1
+}
 
 /// SES-15, SES-16: an answer that is not the true one leaves the handshake pending.
 #[test]
@@ -14,12 +23,7 @@ fn forged_answers_do_not_end_the_handshake() {
     }));
     village.send(0, 1, b"first");
     village.run(Span::from_secs(1));
-    let resp = village
-        .envelopes(1)
-        .into_iter()
-        .map(|(_, envelope)| envelope)
-        .find(|envelope| kind(envelope) == Kind::Resp)
-        .expect("answered");
+    let resp = resp_of(&village, 1);
     let link = village.links(0, 1)[0];
     let mut altered = |at: usize| {
         let mut forged = resp.clone();
@@ -92,6 +96,7 @@ fn answers_are_limited_and_one_shots_are_not() {
 }
 
 /// SES-29: at most three sessions per peer, whatever a peer that restarts all the time does.
+// Covers: SES-29
 #[test]
 fn peer_that_restarts_all_the_time_takes_three_sessions() {
     let mut village = Village::row(2, 13);
@@ -99,7 +104,10 @@ fn peer_that_restarts_all_the_time_takes_three_sessions() {
         let send = Outgoing::new(village.key(0), b"again");
         village.send_to(1, send);
         village.run(Span::from_secs(70));
-        assert!(village.used(0, TableName::Sessions) <= 3, "{n}");
+        assert_eq!(
+            village.used(0, TableName::Sessions),
+            u32::from(n + 1).min(3)
+        );
         village.restart(1, false);
         village.link(0, 1, Wire::default());
         village.run(Span::from_millis(100));
@@ -133,4 +141,84 @@ fn a_one_shot_answered_twice_leaves_no_session_that_cannot_be_read() {
         "{:?}",
         village.state(1, back)
     );
+}
+
+// Covers: SES-11
+#[test]
+fn a_resp_counts_until_the_seals_expiry_plus_skew() {
+    for (delay, sessions) in [(10 + 300, 1), (10 + 301, 0)] {
+        let mut village = Village::row(2, 14);
+        village.keep_sent = true;
+        village.meddler = Some(Box::new(|from, _, bytes| {
+            lose_envelopes(bytes, |_| from == 1);
+        }));
+        let message = Outgoing::new(village.key(1), b"first").lifetime(Some(Span::from_secs(10)));
+        village.send_to(0, message);
+        village.run(Span::from_secs(delay));
+        let (link, resp) = (village.links(0, 1)[0], resp_of(&village, 1));
+        village.inject(0, link, &framed(&resp));
+        assert_eq!(village.sessions(0), sessions, "after {delay} s");
+    }
+}
+
+/// A leaf has sent house 0 a SEAL 61 s ago, and has got its proof but not its RESP.
+fn leaf_without_resp() -> (Village, usize) {
+    let mut village = Village::of(2, 15);
+    village.keep_sent = true;
+    let leaf = village.add(Settings::leaf());
+    village.link(leaf, 0, Wire::default());
+    // This starts the housekeeping, which then comes too early and too late for the handshake.
+    village.send(leaf, 1, b"to somebody else");
+    village.run(Span::from_secs(30));
+
+    village.meddler = Some(Box::new(|_, _, bytes| {
+        lose_envelopes(bytes, |envelope| kind(envelope) == Kind::Resp);
+    }));
+    let id = village.send(leaf, 0, b"first");
+    village.run(Span::from_secs(61));
+    assert!(village.is_delivered(leaf, id));
+    assert_eq!(village.sessions(leaf), 0);
+    village.meddler = None;
+    (village, leaf)
+}
+
+// Covers: SES-11, SES-39
+#[test]
+fn a_resp_that_comes_a_minute_after_the_proof_is_unknown() {
+    let (mut village, leaf) = leaf_without_resp();
+    let (link, resp) = (village.links(leaf, 0)[0], resp_of(&village, 0));
+    let verdict = village.inject(leaf, link, &framed(&resp));
+    assert_eq!(verdict, Verdict::Dropped(DropReason::RespUnknown));
+    assert_eq!(village.sessions(leaf), 0);
+}
+
+/// A leaf keeps only one pending handshake for each peer.
+// Covers: SES-39
+#[test]
+fn the_handshake_of_a_proven_seal_gives_way_after_a_minute() {
+    let (mut village, leaf) = leaf_without_resp();
+    village.send(leaf, 0, b"second");
+    village.run(Span::from_secs(1));
+    assert_eq!(village.sessions(leaf), 1);
+}
+
+// Covers: ENT-4
+#[test]
+fn the_ephemeral_key_of_a_resp_is_one_draw_of_32_bytes() {
+    let mut village = Village::with_builder(16, |size, identity, config, _, now| {
+        build(size, identity, config, Seed::new(identity), now)
+    });
+    village.keep_sent = true;
+    let [sender, recipient] = [(); 2].map(|()| village.add(Settings::default()));
+    village.link(sender, recipient, Wire::default());
+    village.send(sender, recipient, b"first");
+    village.run(Span::from_secs(1));
+
+    let seed = Seed::new(village.houses[recipient].identity);
+    let draw = Drbg::new(&seed, "session").array();
+    let resp = resp_of(&village, recipient);
+    let Body::Resp { noise, .. } = Envelope::parse(&resp).unwrap().body else {
+        panic!("no RESP");
+    };
+    assert_eq!(noise[..32], Tom1::x25519_base(&draw));
 }

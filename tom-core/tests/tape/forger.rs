@@ -237,6 +237,21 @@ impl Session {
         set_commit(&mut out, Kind::Data, Commit(commit)).expect("room");
         out
     }
+
+    /// The content of the node's first DATA to `me`.
+    pub fn read_first(&self, me: &PublicKey, envelope: &[u8]) -> Vec<u8> {
+        let Envelope { head, body } = Envelope::parse(envelope).expect("an envelope");
+        let Body::Data { sid, .. } = body else {
+            panic!("no DATA");
+        };
+        let (vt, flags) = (Kind::Data.vt(), head.flags.byte());
+        let aad = crypto::data_aad(vt, flags, head.expiry, me, &sid.0, 0, None);
+        let sealed = &envelope[data_sealed_at(head.flags)..];
+        let (content, tag) = sealed.split_last_chunk().expect("a tag");
+        let (key, mut content) = (self.split.k_r2i.as_bytes(), content.to_vec());
+        Tom1::aead_open(key, 0, aad.as_bytes(), &mut content, tag).expect("authentic");
+        content
+    }
 }
 
 /// An envelope in its frame.

@@ -1,6 +1,7 @@
 //! Hole punching, rule by rule. The simulator and the NAT lab carry the checks through NATs.
 
 mod relays;
+mod scripted;
 mod search;
 mod signals;
 
@@ -121,7 +122,7 @@ impl Village {
     }
 }
 
-/// NAT-1, NAT-2, NAT-3, NAT-4.
+// Covers: NAT-1, NAT-2, NAT-3, NAT-4
 #[test]
 fn observations_tell_the_kind_of_nat() {
     let (kept, other, third) = (OUTSIDE_A, "198.51.100.1:5000", "198.51.100.1:6000");
@@ -149,7 +150,7 @@ fn observations_tell_the_kind_of_nat() {
     }
 }
 
-/// NAT-1, NAT-2.
+// Covers: NAT-1, NAT-2
 #[test]
 fn eight_observations_are_kept_and_one_liar_is_outvoted() {
     let mut village = Village::homes(punching(), punching());
@@ -163,7 +164,7 @@ fn eight_observations_are_kept_and_one_liar_is_outvoted() {
     assert_eq!((nat.outside, nat.observers), (Some(addr(OUTSIDE_A)), 7));
 }
 
-/// NAT-6, NAT-10, NAT-11.
+// Covers: NAT-6, NAT-10, NAT-11
 #[test]
 fn both_ends_check_all_addresses_at_the_same_moment() {
     let mut village = Village::stable_homes();
@@ -179,7 +180,7 @@ fn both_ends_check_all_addresses_at_the_same_moment() {
     assert!(village.houses[A].dials.is_empty());
 }
 
-/// NAT-12.
+// Covers: NAT-12
 #[test]
 fn the_local_network_and_ipv6_get_a_head_start() {
     let mut village = Village::stable_homes();
@@ -198,7 +199,7 @@ fn the_local_network_and_ipv6_get_a_head_start() {
     );
 }
 
-/// NAT-13, NAT-14, NAT-15, NAT-21.
+// Covers: NAT-13, NAT-14, NAT-15, NAT-21
 #[test]
 fn one_end_dials_over_the_first_path_and_the_link_ends_the_punch() {
     let mut village = Village::stable_homes();
@@ -223,7 +224,7 @@ fn one_end_dials_over_the_first_path_and_the_link_ends_the_punch() {
     assert_eq!(village.pass(A, B, OUTSIDE_A), unknown);
 }
 
-/// NAT-4, NAT-16.
+// Covers: NAT-4, NAT-16
 #[test]
 fn a_lost_observation_is_there_for_the_second_try() {
     let mut village = Village::homes(punching(), punching());

@@ -52,7 +52,7 @@ fn the_quickest_common_neighbour_carries_the_first_message() {
     }
 }
 
-/// NAT-29.
+// Covers: NAT-29
 #[test]
 fn without_relaying_a_message_waits_for_the_punched_link() {
     let direct = open().traversal(Some(TraversalSettings::default().relayed(false)));

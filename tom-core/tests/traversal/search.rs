@@ -27,7 +27,7 @@ fn searched(checks: &[SentCheck]) -> Vec<(u16, u16)> {
         .collect()
 }
 
-/// NAT-18, NAT-19.
+// Covers: NAT-18, NAT-19
 #[test]
 fn the_stable_end_scans_and_the_varying_end_spreads() {
     let village = homes(TraversalSettings::default(), VARYING_A, &[OUTSIDE_B]);
@@ -55,6 +55,9 @@ fn the_stable_end_scans_and_the_varying_end_spreads() {
         scan.chunk_by(|a, b| a.at == b.at)
             .all(|round| round.len() <= 34)
     );
+    let (_, first_port) = searched(scan)[0];
+    let first = scan.iter().find(|it| it.remote.port() == first_port);
+    assert_eq!(first.unwrap().at.since(scan[0].at).as_millis(), 15 * 20);
 }
 
 /// NAT-18.
@@ -100,7 +103,7 @@ fn nobody_searches_a_private_address_its_own_router_or_against_its_settings() {
     }
 }
 
-/// NAT-20.
+// Covers: NAT-20
 #[test]
 fn a_peer_that_keeps_offering_cannot_exceed_the_budget() {
     let mut village = homes(TraversalSettings::default(), VARYING_A, &[OUTSIDE_B]);

@@ -77,7 +77,7 @@ fn a_node_without_traversal_is_introduced_as_before() {
     }
 }
 
-/// NAT-22, NAT-23, NAT-24.
+// Covers: NAT-22, NAT-23, NAT-24
 #[test]
 fn a_second_try_swaps_roles_and_further_ones_back_off() {
     let mut village = Village::stable_homes();

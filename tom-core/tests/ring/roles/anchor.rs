@@ -66,8 +66,7 @@ fn read(stage: &mut Stage) -> (AnchorReport, u64) {
     )
 }
 
-/// PRS-4, MRT-3.
-// Covers: PRS-4
+// Covers: PRS-4, MRT-3
 #[test]
 fn a_node_claims_at_its_homes_at_once_and_then_hourly() {
     let mut stage = with_homes(client());
@@ -338,4 +337,30 @@ fn anchors_need_the_open_network_and_wall_time() {
     let forged = bytes(RoleFrame::Presence(entry(1, &[claim(2, TODAY, 1, 1)])));
     assert_eq!(village.inject(1, link(1), &forged), USED);
     assert_eq!(village.used(1, TableName::Presence), 0);
+}
+
+// Covers: MRT-3
+#[test]
+fn a_claim_that_no_home_shows_is_repeated_at_doubling_intervals() {
+    let mut stage = with_homes(client());
+    stage.run(6 * MINUTE);
+    let claims = sorted(stage.shown(0).iter().map(|it| it.0 / 1_000));
+    assert_eq!(claims, [20, 40, 80, 160, 320]);
+    let questions = sorted(stage.all(PRESENCE_ASK).map(|it| it.at / 1_000));
+    assert_eq!(questions, claims);
+}
+
+// Covers: MRT-5
+#[test]
+fn an_anchor_is_confirmed_by_more_than_half_of_the_answers_unless_its_version_is_0() {
+    for (version, holders, confirmed) in [(1, 5, true), (1, 4, false), (0, 8, false)] {
+        let mut stage = reader();
+        for (n, who) in OBSERVERS.into_iter().enumerate() {
+            let held = if n < holders { version } else { 0 };
+            let entry = stage.peer(who).entry.as_mut().unwrap();
+            entry.claims[0] = Some(claim(70, TODAY, held, held as u8));
+        }
+        let (report, _) = read(&mut stage);
+        assert_eq!((report.version, report.confirmed), (version, confirmed));
+    }
 }

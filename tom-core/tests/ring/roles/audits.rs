@@ -406,3 +406,51 @@ fn a_member_that_is_or_goes_offline_gets_no_verdict() {
         assert_eq!(order(&mut stage, 71), USED);
     }
 }
+
+/// A ring in which 70 is the only neighbour that is past probation.
+fn with_established() -> Stage {
+    let mut stage = ring_with(&[(70, 1, 1)]);
+    stage.cut(70);
+    stage.peer(70).member = true;
+    stage.join(70, &[0, 1]);
+    stage.run(10_000);
+    stage
+}
+
+// Covers: MRT-1
+#[test]
+fn orders_leave_over_an_established_neighbour() {
+    let mut stage = with_established();
+    stage.run(61 * MINUTE);
+    let first_hops: Vec<_> = stage.requests(AUDIT).iter().map(|it| it.to).collect();
+    assert!(first_hops.len() >= 4);
+    assert_eq!(sorted(first_hops), [70]);
+}
+
+// Covers: MRT-2
+#[test]
+fn a_node_with_an_established_neighbour_forwards_no_order_to_a_newcomer() {
+    let next_hop = |mut stage: Stage, near: Who| {
+        let order = bytes(RoleFrame::Audit(signed(71, stage.unix())));
+        let target = stage.position(near) + 1;
+        stage.tell(CLIENT, &route(1, 9, target, &order));
+        stage.requests(AUDIT).pop().map(|it| it.to)
+    };
+    assert_eq!(next_hop(ring(), 40), Some(40));
+    assert_eq!(next_hop(with_established(), 40), None);
+    assert_eq!(next_hop(with_established(), 70), Some(70));
+}
+
+// Covers: MRT-10
+#[test]
+fn health_reports_the_probes_and_the_verdicts() {
+    let mut stage = ring();
+    let health = stage.node.vital_signs().health;
+    assert_eq!((health.probes, health.delivered), (7, Some(100)));
+    assert_eq!(health.delay, Some(Span::from_millis(10)));
+    for passed in [false, false, true] {
+        audit(&mut stage, 1, passed);
+    }
+    let health = stage.node.vital_signs().health;
+    assert_eq!((health.audits_passed, health.audits_failed), (1, 2));
+}

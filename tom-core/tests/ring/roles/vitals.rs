@@ -171,3 +171,32 @@ fn losses_bring_more_holders_nearest_first() {
         );
     }
 }
+
+// Covers: MRT-7
+#[test]
+fn a_neighbour_hears_within_two_seconds_that_its_standing_has_fallen() {
+    let mut stage = ring();
+    assert_eq!(stage.vitals(CLIENT).standing, 100);
+    stage.clear();
+    stage.block(50);
+    stage.give(CLIENT, 70, 96);
+    stage.run(2_000);
+    let told = stage
+        .all(VITALS)
+        .find(|it| it.to == CLIENT)
+        .expect("VITALS");
+    let Some(RoleFrame::Vitals(vitals)) = role::parse(&told.frame) else {
+        panic!("{told:?}");
+    };
+    assert!(vitals.standing <= 75, "{vitals:?}");
+}
+
+// Covers: MRT-8
+#[test]
+fn the_standing_at_the_relay_comes_from_the_neighbour_that_gave_most() {
+    let mut stage = ring_with(&[(70, 1, 1 << 10), (71, 1, 1 << 12)]);
+    say(&mut stage, 70, |it| it.standing = 60);
+    assert_eq!(stage.node.score().relay_standing, None);
+    say(&mut stage, 71, |it| it.standing = 30);
+    assert_eq!(stage.node.score().relay_standing, Some(30));
+}
