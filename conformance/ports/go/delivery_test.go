@@ -1,6 +1,7 @@
 package tom
 
 import (
+	"bytes"
 	"context"
 	"testing"
 	"time"
@@ -32,6 +33,19 @@ func TestOnlyTheRightSecretProvesEvenAfterTheExpiry(t *testing.T) {
 	n.wait(lifetime + clockSkew)
 	n.hearEnvelope(answerEnvelope(kindAck, 0, 1, ref, secret))
 	expect(t, "expired, then proven", n.settled, []bool{false, true})
+}
+
+// Covers: HRD-2
+func TestOfferWithoutABindingIDGetsItsProofButNoResp(t *testing.T) {
+	n := newTestNode(bob, alice)
+	payload := pack(alice.Address.signBit()|pflagOffer, uint32(7), contentPad|contentWantsAck)
+	unbound, secret := writeSeal(alice, bob.Address, testExpiry, payload)
+	answer := n.hearEnvelope(unbound)
+	expect(t, "proof", bytes.Contains(answer, secret), true)
+	expect(t, "RESP", bytes.Contains(answer, answerEnvelope(kindResp, testExpiry)), false)
+
+	answer = n.hearEnvelope(sessionRequestToBob(alice))
+	expect(t, "RESP to a binding id", bytes.Contains(answer, answerEnvelope(kindResp, testExpiry)), true)
 }
 
 // startClient returns a client on loopback that confirms every message.

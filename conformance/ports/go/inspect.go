@@ -11,12 +11,12 @@ func InspectSeal(recipient *Identity, raw []byte) (Opened, bool) {
 }
 
 // InspectData does the same for a DATA, given the first key of its session and the highest counter.
-func InspectData(recipient Address, key, ackRoot [32]byte, bound bool, top uint32, raw []byte) (Opened, bool) {
+func InspectData(recipient Address, key, ackRoot [32]byte, top uint32, raw []byte) (Opened, bool) {
 	e, ok := parseEnvelope(raw)
 	if !ok || e.kind != kindData {
 		return Opened{}, false
 	}
-	s := session{top: top, bound: bound, ackRoot: ackRoot[:]}
+	s := session{top: top, ackRoot: ackRoot[:]}
 	epochKey := ratchet{key: key[:]}
 	for number := uint32(0); number <= top/epochSize; number++ {
 		epochKey = epochKey.advancedTo(number)

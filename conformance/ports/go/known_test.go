@@ -18,9 +18,9 @@ var (
 		"95810fba2775ea2c2f6be0b18c5404f3f8")
 	knownSeal = unhex("11220800d2496bb2b4aba0d083885c00c919440aa1e7762f7b0d47d93427f8311160781c7c733fd89f88970aef490d8a" +
 		"a0ee19a4cb8a1b14ba9dd566a6c4cdf878b18bab40c156a7f67e0cf90ec16eb3a8954bafedb4106477f2f871fabfcf4e" +
-		"eaaf132bcf4c7bb8506a966773d3b18047996022d1a3b81c37600e915b7c020bc79254394e15ea")
-	knownData = unhex("13220800d2496bb2b4aba0d083885cb1b2b3b441002221f69c311182d367c3e46f614aad6709c476b39e93fb404e9583" +
-		"649a72")
+		"eaaf132bcf4c7bb8506a0749b6d3b18047996022d1a3b83fcbd411f84b6b6829e0276561d13204")
+	knownData = unhex("13220800d2496bb2b4aba0d083885c9f79a78241000c0ad51ce3f02ba367c3e46f614ac18509d4d5ab85665ede4f468c" +
+		"c0642b")
 )
 
 func TestSeedGivesTheKnownKeysAndAddress(t *testing.T) {
@@ -58,11 +58,11 @@ func TestKnownSealIsDeliveredAndItsOfferAccepted(t *testing.T) {
 	expect(t, "body", string(n.delivered[0].Body), "hello ToM")
 	expect(t, "sid", pack(n.sessions[0].sid), unhex("9f79a782"))
 	n.Confirm(n.delivered[0])
-	proof := unhex("42a2089b69171666" + "520497c287c0f9b01ba4a5c962273638")
+	proof := unhex("1756843cc03e9953" + "520497c287c0f9b01ba4a5c962273638")
 	expect(t, "the ACK ends in ref and secret", bytes.HasSuffix(n.hear(nil), proof), true)
 }
 
-func TestKnownDataGivesTheKnownSecrets(t *testing.T) {
+func TestKnownDataGivesTheKnownSecret(t *testing.T) {
 	seal, _ := parseEnvelope(knownSeal)
 	_, noise, _ := openSeal(bob, seal)
 	ephemeral := repeated(0x44)
@@ -74,7 +74,5 @@ func TestKnownDataGivesTheKnownSecrets(t *testing.T) {
 	opened, _ := s.open(bob.Address, data)
 	expect(t, "content", opened.Content, pack(contentBytes|contentWantsAck, "again"))
 	expect(t, "n", opened.Counter, 65)
-	expect(t, "secret", opened.Secret, unhex("6d51a727522cea60fa01751498b8ca68"))
-	s.bound = true
-	expect(t, "bound secret", s.secret(opened.Counter, data.body), unhex("10f28e5ab17424d652694a54d98ada21"))
+	expect(t, "secret", opened.Secret, unhex("d9aebafffa2ab268a61bd5ae686232f9"))
 }

@@ -27,6 +27,9 @@ func (n *Node) sessionsFrom(sender Address) []*session {
 
 // acceptOffer returns the session that a SEAL offers, or nil if it ignores the offer.
 func (n *Node) acceptOffer(e envelope, opened Opened, noise handshake) *session {
+	if !contains(bindingIDs(noise, initiatorDirection), binary.LittleEndian.Uint32(opened.Offer)) {
+		return nil
+	}
 	earlier := n.sessionsFrom(opened.From)
 	if same := find(earlier, func(s *session) bool { return bytes.Equal(s.offer, opened.Offer) }); same != nil {
 		return same
@@ -39,14 +42,12 @@ func (n *Node) acceptOffer(e envelope, opened Opened, noise handshake) *session 
 	if !ok {
 		return nil
 	}
-	bound := contains(bindingIDs(noise, initiatorDirection), binary.LittleEndian.Uint32(opened.Offer))
 	message := noise.writeMessage2(random(keySize), pack(respPflags, sid))
 	key, _ := noise.split()
 	s := &session{
 		sender:  opened.From,
 		sid:     sid,
 		offer:   opened.Offer,
-		bound:   bound,
 		ackRoot: mac(noise.ck, "tom-ackroot"),
 		resp:    answerEnvelope(kindResp, e.expiry, e.ref, opened.Offer, message),
 		began:   n.now(),

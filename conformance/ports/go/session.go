@@ -19,7 +19,6 @@ type session struct {
 	sender  Address
 	sid     uint32
 	offer   []byte
-	bound   bool
 	ackRoot []byte
 	resp    []byte // nil once a DATA shows that it has arrived
 	began   time.Time
@@ -50,9 +49,6 @@ func (s *session) open(recipient Address, e envelope) (Opened, bool) {
 		return Opened{}, false
 	}
 	ad := pack("ToM1-data", kindData, e.flags, e.expiry, recipient[:], e.sid, counter)
-	if !s.bound {
-		ad = pack(ad, e.commit)
-	}
 	content, ok := decrypt(key, uint64(counter), ad, e.body)
 	return Opened{From: s.sender, Counter: counter, Content: content, Secret: s.secret(counter, e.body)}, ok
 }
@@ -81,10 +77,7 @@ func (s *session) keyFor(counter uint32) []byte {
 }
 
 func (s *session) secret(counter uint32, sealed []byte) []byte {
-	if s.bound {
-		return hash("tom-ackb", encrypt(s.ackRoot, uint64(counter), sealed, nil))[:secretSize]
-	}
-	return mac(s.ackRoot, initiatorDirection, counter)[:secretSize]
+	return hash("tom-ackb", encrypt(s.ackRoot, uint64(counter), sealed, nil))[:secretSize]
 }
 
 // spend records that a DATA with this counter has authenticated.

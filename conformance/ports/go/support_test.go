@@ -125,9 +125,18 @@ func sealToBob(sender *Identity, content ...any) []byte {
 	return raw
 }
 
+// sessionRequestToBob writes an empty PAD that offers its first binding id.
 func sessionRequestToBob(sender *Identity) []byte {
-	raw, _ := writeSeal(sender, bob.Address, testExpiry, pack(sender.Address.signBit()|pflagOffer, random32(), contentPad))
-	return raw
+	static := bob.Address.X25519()
+	ephemeral := random(keySize)
+	noise := newHandshake(sealPrologue(sealFlags, testExpiry, identityKid, bob.Address), static)
+	// The binding ids do not depend on the payload.
+	trial := noise
+	trial.writeMessage1(sender, static, ephemeral, nil)
+	sid := bindingIDs(trial, initiatorDirection)[0]
+	message := noise.writeMessage1(sender, static, ephemeral, pack(sender.Address.signBit()|pflagOffer, sid, contentPad))
+	header := pack(kindSeal, sealFlags, maxHops, testExpiry, bob.handle)
+	return pack(header, identityKid, commitment(testExpiry, bob.Address, sealSecret(noise)), message)
 }
 
 // dataToBob writes a DATA without a commitment. A client sends none, so it borrows the receiver's key.

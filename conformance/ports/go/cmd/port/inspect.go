@@ -56,7 +56,7 @@ func inspectData(r request) object {
 	if r.Dir != 0 {
 		return unsupported("a client only answers sessions")
 	}
-	opened, ok := tom.InspectData(r.To.key(), r.Key.key(), r.AckRoot.key(), r.Bound, r.Top, r.Bytes)
+	opened, ok := tom.InspectData(r.To.key(), r.Key.key(), r.AckRoot.key(), r.Top, r.Bytes)
 	is := object{"n": opened.Counter, "content": hexBytes(opened.Content), "ackSecret": hexBytes(opened.Secret)}
 	return result(is, ok)
 }

@@ -22,7 +22,6 @@ type request struct {
 	To      hexBytes
 	Key     hexBytes
 	AckRoot hexBytes
-	Bound   bool
 	Top     uint32
 	Dir     uint32
 

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"log"
 	"os"
-	"strings"
 )
 
 const maxLine = 1 << 24
@@ -39,7 +38,7 @@ func (p *port) answer(r request) object {
 		return object{"name": "tom-go", "version": "0.1", "language": "Go", "spec": "0.3", "profiles": []string{"client"}}
 	case r.Do == "inspect":
 		return inspect(r)
-	case r.Do == "reset" && strings.HasPrefix(r.Profile, "client"):
+	case r.Do == "reset" && r.Profile == "client":
 		return p.reset(r)
 	case r.Do == "step" && p.node != nil:
 		return p.step(r.Now, r.In)
