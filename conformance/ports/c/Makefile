@@ -26,10 +26,11 @@ $(BUILD)/port: $(PORT) $(LIBRARY) $(HEADERS)
 	@mkdir -p $(BUILD)
 	$(CC) $(STRICT) $(POSIX) $(CFLAGS) -Ihost -DTOM_CAPACITIES='"capacities.h"' $(PORT) $(LIBRARY) -lsodium -o $@
 
-$(BUILD)/test-link: tests/link.c $(BUILD)/libtomleaf.a
-	$(CC) $(STRICT) $(CFLAGS) $^ -lsodium -o $@
+$(BUILD)/test-%: tests/%.c tests/check.h $(BUILD)/libtomleaf.a
+	$(CC) $(STRICT) $(CFLAGS) $< $(BUILD)/libtomleaf.a -lsodium -o $@
 
-test: $(BUILD)/test-link
-	$<
+test: $(BUILD)/test-link $(BUILD)/test-session
+	$(BUILD)/test-link
+	$(BUILD)/test-session
 
 .PHONY: all test

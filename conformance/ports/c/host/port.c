@@ -5,13 +5,13 @@
 
 static bool result_is_open;
 
-bool put_result(tom_drop drop) {
-    if (drop)
-        put_int("drop", drop);
-    else
+bool put_result(bool accepted) {
+    if (accepted)
         put_open("is", '{');
-    result_is_open = !drop;
-    return result_is_open;
+    else
+        put_bool("refused", true);
+    result_is_open = accepted;
+    return accepted;
 }
 
 static void do_hello(json request) {
@@ -21,11 +21,8 @@ static void do_hello(json request) {
     put_text("language", "C99");
     put_text("spec", "0.3");
     put_open("profiles", '[');
-    put_text(NULL, "codec");
-    put_text(NULL, "leaf");
-    put_text(NULL, "stream");
-    put_text(NULL, "hardening");
     put_text(NULL, "sensor");
+    put_text(NULL, "stream");
     put_close(']');
 }
 
@@ -37,28 +34,12 @@ static const struct {
     {"hello", do_hello},
     {"reset", do_reset},
     {"step", do_step},
-    {"snapshot", do_snapshot},
-    {"restore", do_restore},
-    {"node", inspect_node},
-    {"envelope", inspect_envelope},
-    {"content", inspect_content},
-    {"sealPayload", inspect_seal_payload},
-    {"respPayload", inspect_resp_payload},
-    {"datagram", inspect_datagram},
     {"stream", inspect_stream},
     {"encode", inspect_encode},
     {"identity", inspect_identity},
     {"address", inspect_address},
     {"key", inspect_key},
-    {"commit", inspect_commit},
-    {"draw", inspect_draw},
-    {"hedge", inspect_hedge},
-    {"seal", inspect_seal},
     {"open", inspect_open},
-    {"bindingIds", inspect_binding_ids},
-    {"answer", inspect_answer},
-    {"answered", inspect_answered},
-    {"data", inspect_data},
     {"openData", inspect_open_data},
 };
 

@@ -34,7 +34,7 @@ tom_contact *tom_use_contact(tom_node *node, const tom_identity *id, bool to_sen
             contact = least_needed(node, true);
         if (!contact)
             return NULL;
-        EACH_SESSION(session)
+        EACH(tom_session, session, sessions)
             if (session->peer == contact)
                 tom_end_session(session);
         TOM_WIPE(*contact);

@@ -33,7 +33,6 @@ typedef struct {
     const tom_identity *recipient;
     uint8_t sender_role;
     uint32_t n;
-    bool bound;
 } tom_data_keys;
 
 // primitives.c
@@ -43,7 +42,6 @@ void tom_encrypt(tom_writer *out, const tom_key *key, uint64_t n, tom_bytes ad, 
 bool tom_decrypt(tom_writer *out, const tom_key *key, uint64_t n, tom_bytes ad, tom_bytes sealed);
 void tom_rekey(tom_key *key);
 void tom_entropy_start(tom_key *stream, const tom_key *seed, const char *label);
-void tom_entropy_reseed(tom_key *stream, const tom_key *seed);
 void tom_entropy_draw(tom_key *stream, uint8_t *out, size_t len);
 
 // identity.c, address.c

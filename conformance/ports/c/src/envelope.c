@@ -3,7 +3,7 @@
 
 enum { VERSION = 1, MAX_LEN = 65535, MAX_PAIRS = 49, MIN_SEAL_BODY = 98, MIN_DATA_BODY = 17, RESP_BODY = 53 };
 enum { FLAG_COMMIT = 0x02, FLAG_TRACE = 0x04, FLAGS_RESERVED = 0xC9 };
-enum { PFLAG_SIGN = 0x01, PFLAG_SID = 0x02, PFLAG_PERSISTS = 0x04, PFLAG_WINDOW = 0x08, PFLAGS_RESERVED = 0xC0 };
+enum { PFLAG_SIGN = 0x01, PFLAG_SID = 0x02, PFLAG_WINDOW = 0x08, PFLAGS_RESERVED = 0xC0 };
 enum { CONTENT_ASKS = 0x80, CONTENT_ORIG = 0x40, CONTENT_TYPE = 0x3F };
 
 static void parse_header(tom_envelope *envelope, tom_reader *in) {
@@ -101,9 +101,7 @@ tom_drop tom_payload_parse(tom_payload *payload, uint8_t kind, tom_bytes bytes) 
     uint8_t undefined = kind == TOM_SEAL ? PFLAGS_RESERVED : PFLAGS_RESERVED | PFLAG_SID | PFLAG_SIGN;
     payload->sign = flags & PFLAG_SIGN;
     payload->has_sid = kind == TOM_RESP || (flags & PFLAG_SID);
-    payload->persists = flags & PFLAG_PERSISTS;
     payload->wide_window = flags & PFLAG_WINDOW;
-    payload->max_env = flags >> 4;
     payload->sid = tom_take_int(&in, payload->has_sid ? 4 : 0);
     payload->content = tom_take_rest(&in);
     bool has_content = payload->content.len > 0;
@@ -111,10 +109,10 @@ tom_drop tom_payload_parse(tom_payload *payload, uint8_t kind, tom_bytes bytes) 
 }
 
 void tom_payload_write(tom_writer *out, uint8_t kind, const tom_payload *payload) {
-    uint8_t flags = (payload->wide_window ? PFLAG_WINDOW : 0) | (payload->persists ? PFLAG_PERSISTS : 0);
+    uint8_t flags = 0; // a volatile node with the narrow window and the shortest envelopes
     if (kind == TOM_SEAL)
         flags |= (payload->has_sid ? PFLAG_SID : 0) | (payload->sign ? PFLAG_SIGN : 0);
-    tom_put_int(out, payload->max_env << 4 | flags, 1);
+    tom_put_int(out, flags, 1);
     if (payload->has_sid)
         tom_put_int(out, payload->sid, 4);
     tom_put(out, payload->content.at, payload->content.len);

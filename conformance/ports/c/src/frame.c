@@ -30,21 +30,19 @@ static bool take_bool(tom_reader *in) {
 }
 
 // LNK-13, LNK-14
-static void parse_trailers(tom_frame *frame, tom_reader *in) {
+static void skip_trailers(tom_reader *in) {
     int previous_tag = -1;
     while (in->rest.len > 0 && !in->error) {
         uint8_t tag = tom_take_int(in, 1);
         size_t len = tom_take_int(in, 1);
         tom_require(in, tag > previous_tag, TOM_NOT_CANONICAL);
         previous_tag = tag;
-        tom_bytes value = tom_take(in, len, TOM_BAD_LENGTH);
+        tom_take(in, len, TOM_BAD_LENGTH);
         if (tag == TRAILER_TRACE) {
             tom_require(in, len % TRACE_ENTRY_LEN == 0, TOM_BAD_LENGTH);
             tom_require(in, len > 0 && len / TRACE_ENTRY_LEN <= MAX_TRACE_ENTRIES, TOM_BAD_COUNT);
-            frame->trace = value;
         } else if (tag == TRAILER_STAMP) {
             tom_require(in, len == STAMP_LEN, TOM_BAD_LENGTH);
-            frame->stamp = value;
         }
     }
 }
@@ -63,7 +61,7 @@ static tom_drop parse_body(tom_frame *frame, tom_reader *in) {
     } else if (frame->type == TOM_ENVELOPE) {
         size_t len = tom_take_int(in, 2);
         frame->body = tom_take(in, len, TOM_BAD_LENGTH);
-        parse_trailers(frame, in);
+        skip_trailers(in);
     } else if (frame->type == TOM_TAKEN) {
         size_t count = tom_take_int(in, 1);
         tom_require(in, count > 0, TOM_BAD_COUNT); // LNK-22
@@ -90,13 +88,13 @@ static tom_drop parse_body(tom_frame *frame, tom_reader *in) {
 }
 
 // Reads the next frame. If the datagram cannot be read any further, its reader keeps the error (LNK-4).
-tom_drop tom_frame_parse(tom_frame *frame, tom_reader *datagram, size_t max_frame) {
+tom_drop tom_frame_parse(tom_frame *frame, tom_reader *datagram) {
     *frame = (tom_frame){.type = tom_take_int(datagram, 1)};
     size_t len = tom_take_int(datagram, 2);
     tom_reader body = {.rest = tom_take(datagram, len, TOM_BAD_LENGTH)};
     if (datagram->error)
         return datagram->error;
-    return HEADER_LEN + len > max_frame ? TOM_TOO_BIG : parse_body(frame, &body); // LNK-6
+    return HEADER_LEN + len > TOM_MAX_FRAME ? TOM_TOO_BIG : parse_body(frame, &body); // LNK-6
 }
 
 void tom_frame_write(tom_writer *out, const tom_frame *frame) {

@@ -17,7 +17,7 @@ static void complete(tom_node *node, const tom_key *sender, tom_delivered entry,
     entry.ref = receipt->ref;
     entry.acknowledged = receipt->asks_ack;
     node->delivered[node->next_delivered] = entry;
-    node->next_delivered = (node->next_delivered + 1) % node->limits.delivered;
+    node->next_delivered = (node->next_delivered + 1) % TOM_DELIVERED;
     if (!receipt->asks_ack)
         return;
     const tom_link *in_link = tom_find_link(node, receipt->link);

@@ -6,12 +6,13 @@
 
 enum { TOM_UNKNOWN_DISTANCE = 255, TOM_PER_MINUTE = 8 }; // of probes, and of PINGs, on one link (MEM-11)
 
+#define TOM_ENTRIES(table) (sizeof node->table / sizeof *node->table)
+
 // Loops over a table of `node`, free entries included.
-#define EACH(type, entry, table) for (type *entry = node->table; entry < node->table + node->limits.table; entry++)
-#define EACH_SESSION(entry) for (tom_session *entry = node->sessions; entry < node->sessions + TOM_SESSIONS; entry++)
+#define EACH(type, entry, table) for (type *entry = node->table; entry < node->table + TOM_ENTRIES(table); entry++)
 
 // node.c
-uint32_t tom_draw_u32(tom_node *node, tom_draw purpose);
+uint32_t tom_draw_u32(tom_node *node);
 
 // clock.c
 void tom_advance(tom_node *node, uint64_t now);

@@ -3,15 +3,14 @@
 
 enum { SKEW_S = 300 };
 
-static void draw(void *stream, tom_draw purpose, uint8_t *out, size_t len) {
-    (void)purpose;
+static void draw(void *stream, uint8_t *out, size_t len) {
     tom_entropy_draw(stream, out, len);
 }
 
 void tom_leaf_init(tom_leaf *leaf, const tom_key *seed, const tom_key *entropy, const tom_identity *neighbour) {
     TOM_WIPE(*leaf);
     tom_entropy_start(&leaf->entropy, entropy, "session");
-    tom_node_init(&leaf->node, seed, &(tom_config){SKEW_S, .hardened = true, .draw = draw, .context = &leaf->entropy});
+    tom_node_init(&leaf->node, seed, &(tom_config){SKEW_S, draw, &leaf->entropy});
     tom_link_init(&leaf->link, &leaf->node.self, neighbour, entropy);
 }
 

@@ -1,4 +1,4 @@
-// A hardened node with one Noise link and its generator of random bytes: the one struct that firmware owns.
+// A node with one Noise link and its generator of random bytes: the one struct that firmware owns.
 //
 // Packets go through the calls below. The time, messages and confirmations go to `node`, by the calls of node.h.
 #ifndef TOM_LEAF_H

@@ -5,14 +5,12 @@
 void tom_node_init(tom_node *node, const tom_key *seed, const tom_config *config) {
     TOM_WIPE(*node);
     node->config = *config;
-    node->limits = (tom_limits){TOM_LINKS, TOM_CONTACTS, TOM_OUTBOX,    TOM_PROOFS,
-                                TOM_INBOX, TOM_OPENED,   TOM_DELIVERED, TOM_BACKLOG};
     tom_keypair_from_seed(&node->self, seed);
 }
 
-uint32_t tom_draw_u32(tom_node *node, tom_draw purpose) {
+uint32_t tom_draw_u32(tom_node *node) {
     uint8_t bytes[4];
-    node->config.draw(node->config.context, purpose, bytes, sizeof bytes);
+    node->config.draw(node->config.context, bytes, sizeof bytes);
     return tom_load(bytes, sizeof bytes);
 }
 
@@ -117,14 +115,14 @@ bool tom_node_datagram(tom_node *node, uint64_t now, uint32_t link_id, tom_bytes
         tom_frame frame;
         if (!count(node, tom_has_room(node) ? TOM_USED : TOM_BACKPRESSURE)) // DRV-1
             break;
-        tom_drop drop = tom_frame_parse(&frame, &in, TOM_MAX_FRAME);
+        tom_drop drop = tom_frame_parse(&frame, &in);
         if (count(node, drop))
             used |= on_frame(node, link, &frame);
         else if (drop == TOM_BAD_VERSION)
             tom_close_link(node, link); // LNK-10
     }
     // SES-41: only now is it known that the initiator's first DATA did not follow its SEAL.
-    EACH_SESSION(session) {
+    EACH(tom_session, session, sessions) {
         if (session->resp_due && !session->confirmed && link->serial)
             tom_transmit(node, link, &(tom_frame){TOM_ENVELOPE, .body = TOM_BYTES(session->resp)});
         session->resp_due = false;

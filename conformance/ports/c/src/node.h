@@ -30,7 +30,6 @@ typedef enum {
     TOM_IS_EXPIRED
 } tom_state;
 
-typedef enum { TOM_DRAW_EPHEMERAL, TOM_DRAW_SID, TOM_DRAW_ID, TOM_DRAW_NONCE } tom_draw;
 typedef enum { TOM_TRANSMIT, TOM_DIAL, TOM_CLOSE, TOM_DELIVER, TOM_STATE, TOM_SESSION } tom_output_kind;
 
 typedef struct {
@@ -46,9 +45,8 @@ typedef struct {
 } tom_output;
 
 typedef struct {
-    uint32_t skew_s; // 1 to 3,600; usually 300
-    bool hardened;
-    void (*draw)(void *context, tom_draw purpose, uint8_t *out, size_t len); // fills `out` with random bytes
+    uint32_t skew_s;                                       // 1 to 3,600; usually 300
+    void (*draw)(void *context, uint8_t *out, size_t len); // fills `out` with random bytes
     void *context;
 } tom_config;
 
@@ -58,10 +56,6 @@ typedef struct {
     bool dialled;           // by this node
     tom_candidate observed; // where the peer is seen; its kind is 0 if that is unknown
 } tom_link_info;
-
-typedef struct {
-    size_t links, contacts, outbox, proofs, inbox, opened, delivered, backlog;
-} tom_limits;
 
 // The rest of the types are the node's own. An entry that is all zero is free.
 
@@ -129,7 +123,6 @@ typedef struct {
 typedef struct tom_session {
     tom_contact *peer;
     uint8_t role;
-    bool bound;                                                    // HRD-2
     bool confirmed;                                                // a DATA has authenticated
     uint32_t local_sid, remote_sid, peer_window, next_n, proven_n; // proven_n is the book's p + 1
     uint64_t serial, began_at, seal_ref;
@@ -215,7 +208,6 @@ enum { TOM_STEP_ROOM = 2 * TOM_MAX_FRAME + (8 + TOM_OUTBOX + TOM_PROOFS) * sizeo
 typedef struct {
     uint64_t wake;                    // when to poll again, as of the last poll that returned false
     uint32_t drops[TOM_DROP_REASONS]; // counts by reason (DRP-1)
-    tom_limits limits;                // the capacities; they may be lowered before the first input
     tom_candidates own_addresses;     // where this node can be dialled; the driver may set them at any time
 
     tom_config config;

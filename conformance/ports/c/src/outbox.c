@@ -21,8 +21,7 @@ static size_t free_entries(tom_node *node) {
 // HRD-9. No message is held for its length (DLV-24): the SEAL of a leaf's longest payload has 1,200 bytes.
 static bool must_hold(tom_node *node, const tom_contact *peer) {
     const tom_session *session = peer->session;
-    return node->config.hardened &&
-           (peer->renewing || (session && tom_window_is_full(node, session) && tom_unsettled_in(node, session) > 0));
+    return peer->renewing || (session && tom_window_is_full(node, session) && tom_unsettled_in(node, session) > 0);
 }
 
 bool tom_fits_session(tom_node *node, const tom_contact *peer) {
@@ -87,7 +86,7 @@ tom_message *tom_submit(tom_node *node, tom_contact *peer, const tom_content *co
     message->proof.visible = content->type == TOM_CONTENT_BYTES;
     tom_seal_message(node, message);
     if (message->phase == TOM_HELD)
-        node->config.draw(node->config.context, TOM_DRAW_ID, message->proof.message, TOM_ID_LEN); // DLV-24
+        node->config.draw(node->config.context, message->proof.message, TOM_ID_LEN); // DLV-24
     else
         tom_envelope_id(message->proof.message, (tom_bytes){message->envelope, message->envelope_len});
     message->has_orig = true;
@@ -184,22 +183,18 @@ bool tom_serve_held(tom_node *node) {
 // SES-32, SES-44, HRD-8
 tom_drop tom_on_no_key(tom_node *node, tom_message *message) {
     tom_contact *peer = message->peer;
-    bool is_data = message->proof.in_session;
-    bool session_in_use = is_data && !peer->renewing && peer->session && peer->session->local_sid == message->proof.sid;
-    if (node->config.hardened && !is_data)
+    if (!message->proof.in_session)
         return TOM_BAD_NACK; // without prekeys, every SEAL is to the identity key
-    bool superseded = node->config.hardened && !session_in_use && tom_fits_session(node, peer);
+    bool session_in_use = !peer->renewing && peer->session && peer->session->local_sid == message->proof.sid;
+    bool superseded = !session_in_use && tom_fits_session(node, peer);
     if (node->now < peer->next_renewal_at) {
-        if (session_in_use || !is_data)
+        if (session_in_use)
             return TOM_NACK_LIMITED;
     } else if (!superseded) {
         peer->renewing = true;
         peer->next_renewal_at = node->now + 10 * TOM_SECOND;
         peer->next_request_at = 0; // HRD-10
     }
-    if (node->config.hardened)
-        message->wants_session = true; // the envelope keeps its chance until then
-    else
-        tom_seal_message(node, message);
+    message->wants_session = true; // the envelope keeps its chance until then
     return TOM_USED;
 }

@@ -3,7 +3,7 @@
 
 // MEM-6: asked before each frame or command, whose outputs then fit into the rest of the queue.
 bool tom_has_room(const tom_node *node) {
-    return node->queued <= node->limits.backlog;
+    return node->queued <= TOM_BACKLOG;
 }
 
 void tom_emit(tom_node *node, const tom_output *output) {
@@ -42,7 +42,7 @@ static bool join_newest(tom_node *node, const tom_link *link, tom_bytes frame, t
 // Sends a frame, and returns the ticket of its datagram. Without a link it is lost (RTE-14).
 uint32_t tom_transmit(tom_node *node, const tom_link *link, const tom_frame *frame) {
     // What waits for a blocked link must not take the room of the next input (DRV-2).
-    if (!link || (link->blocked && node->queued > node->limits.backlog / 2))
+    if (!link || (link->blocked && node->queued > TOM_BACKLOG / 2))
         return 0;
     uint8_t datagram[TOM_MAX_FRAME];
     tom_writer out = TOM_WRITER(datagram);

@@ -64,11 +64,6 @@ void tom_entropy_start(tom_key *stream, const tom_key *seed, const char *label) 
     tom_hmac(stream, seed, "tom-drbg", (tom_bytes){(const uint8_t *)label, strlen(label)});
 }
 
-// ENT-2
-void tom_entropy_reseed(tom_key *stream, const tom_key *seed) {
-    tom_hmac(stream, stream, "tom-reseed", TOM_BYTES(seed->b));
-}
-
 void tom_entropy_draw(tom_key *stream, uint8_t *out, size_t len) {
     const uint8_t nonce[NONCE_LEN] = {0};
     uint8_t first_block[BLOCK_LEN];

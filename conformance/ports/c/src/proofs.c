@@ -16,7 +16,7 @@ void tom_set_state(tom_node *node, tom_proof *proof, tom_state state) {
 // Keeps the proof of the current envelope, in place of the oldest (DLV-4).
 void tom_keep_proof(tom_node *node, const tom_message *message) {
     tom_proof *proof = &node->proofs[node->next_proof];
-    node->next_proof = (node->next_proof + 1) % node->limits.proofs;
+    node->next_proof = (node->next_proof + 1) % TOM_PROOFS;
     *proof = message->proof;
     proof->kept_until = message->ends_at + TOM_LIFE;
 }

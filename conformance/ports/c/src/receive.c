@@ -43,7 +43,7 @@ static tom_drop use_seal(tom_node *node, tom_link *link, tom_receipt *receipt, t
     size_t from_sender = 0;
     EACH(tom_opened, other, opened)
         from_sender += other->kept_until && other->sender == sender->handle;
-    if (from_sender >= node->limits.opened / 4) // SES-37
+    if (from_sender >= TOM_OPENED / 4) // SES-37
         return refuse(node, link, receipt, TOM_NACK_FULL, TOM_OPENED_FULL);
     if (!drop)
         drop = tom_on_content(node, peer, receipt, payload.content, false);
@@ -109,7 +109,7 @@ static tom_drop on_data(tom_node *node, tom_link *link, const tom_envelope *data
     if (!session)
         return refuse(node, link, receipt, TOM_NACK_NO_KEY, TOM_UNKNOWN_SESSION); // SES-31
     uint32_t n = tom_rebuild_counter(session->window.top, data->n16);
-    tom_data_keys keys = {NULL, &session->ack_root, &node->self.id, !session->role, n, session->bound};
+    tom_data_keys keys = {NULL, &session->ack_root, &node->self.id, !session->role, n};
     tom_drop drop = tom_window_key(&session->window, n, &keys.key);
     if (drop == TOM_TOO_OLD || drop == TOM_TOO_FAR_AHEAD)
         return refuse(node, link, receipt, TOM_NACK_NO_KEY, drop); // SES-36
@@ -121,11 +121,8 @@ static tom_drop on_data(tom_node *node, tom_link *link, const tom_envelope *data
         return on_replay(node, link, data, session->peer, receipt);
     if (!tom_free_inbox_entry(node))
         return refuse(node, link, receipt, TOM_NACK_FULL, TOM_INBOX_FULL);
-    if (!tom_data_decrypt(plaintext, &keys, data)) {
-        if (!session->bound && (commit_differs || !session->confirmed)) // SES-42, SES-43
-            return refuse(node, link, receipt, TOM_NACK_NO_KEY, TOM_UNKNOWN_SESSION);
-        return node->config.hardened ? refuse(node, link, receipt, TOM_NACK_NO_KEY, TOM_BAD_TAG) : TOM_BAD_TAG; // HRD-4
-    }
+    if (!tom_data_decrypt(plaintext, &keys, data))
+        return refuse(node, link, receipt, TOM_NACK_NO_KEY, TOM_BAD_TAG); // HRD-4
     if (commit_differs)
         return TOM_BAD_COMMIT; // ENV-20
 

@@ -63,7 +63,7 @@ static bool probe(tom_node *node, tom_contact *peer) {
         if (!asked)
             continue;
         if (!peer->probing)
-            peer->probe_nonce = tom_draw_u32(node, TOM_DRAW_NONCE);
+            peer->probe_nonce = tom_draw_u32(node);
         peer->probing = true;
         tom_frame ask = {TOM_REACH_ASK, .handle = peer->id.handle, .nonce = peer->probe_nonce, .hops = PROBE_TTL};
         tom_transmit(node, link, &ask);

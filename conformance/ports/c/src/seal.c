@@ -2,7 +2,7 @@
 // Spec: envelope, session, hardening.
 #include "crypto.h"
 
-enum { MAX_AAD_LEN = 63, COMMITTED_LEN = 28 };
+enum { AAD_LEN = 55, COMMITTED_LEN = 28 };
 
 // Computes msg_id (ENV-19), and returns its first half, the reference.
 uint64_t tom_envelope_id(uint8_t id[TOM_ID_LEN], tom_bytes envelope) {
@@ -61,7 +61,7 @@ tom_drop tom_seal_open(tom_noise *noise, tom_writer *payload, tom_identity *send
     return tom_identity_from_x(sender, &noise->rs, sign) ? TOM_USED : TOM_WEAK_KEY;
 }
 
-// The sids by which the end with this role shows that it is hardened. `noise` is the state after message 1.
+// The sids by which the end with this role shows that it binds its proofs. `noise` is the state after message 1.
 void tom_binding_ids(uint32_t ids[TOM_BINDING_IDS], const tom_noise *noise, uint8_t role) {
     tom_key mac;
     tom_hmac(&mac, &noise->ck, "tom-sid", (tom_bytes){&role, 1});
@@ -82,19 +82,13 @@ void tom_ack_root(tom_key *ack_root, const tom_noise *noise) {
     tom_hmac(ack_root, &noise->ck, "tom-ackroot", TOM_NO_BYTES);
 }
 
-// Only in a bound session does the secret depend on `sealed` (HRD-3).
+// HRD-3
 void tom_data_secret(uint8_t secret[TOM_SECRET_LEN], const tom_data_keys *keys, tom_bytes sealed) {
     uint8_t input[TOM_TAG_LEN];
     tom_writer out = TOM_WRITER(input);
     tom_key digest;
-    if (keys->bound) {
-        tom_encrypt(&out, keys->ack_root, (uint64_t)keys->sender_role << 32 | keys->n, sealed, TOM_NO_BYTES);
-        tom_hash(&digest, "tom-ackb", TOM_WRITTEN(out));
-    } else {
-        tom_put_int(&out, keys->sender_role, 1);
-        tom_put_int(&out, keys->n, 4);
-        tom_hmac(&digest, keys->ack_root, "", TOM_WRITTEN(out));
-    }
+    tom_encrypt(&out, keys->ack_root, (uint64_t)keys->sender_role << 32 | keys->n, sealed, TOM_NO_BYTES);
+    tom_hash(&digest, "tom-ackb", TOM_WRITTEN(out));
     memcpy(secret, digest.b, TOM_SECRET_LEN);
     TOM_WIPE(input);
     TOM_WIPE(digest);
@@ -107,32 +101,24 @@ static tom_bytes write_aad(tom_writer *out, const tom_data_keys *keys, const tom
     tom_put(out, keys->recipient->pk.b, TOM_KEY_LEN);
     tom_put_int(out, data->sid, 4);
     tom_put_int(out, keys->n, 4);
-    if (data->has_commit && !keys->bound) // HRD-3
-        tom_put_int(out, data->commit, 8);
     return TOM_WRITTEN(*out);
 }
 
 // Writes a whole DATA into an empty writer. `data` gives the header and the sid.
 void tom_data_seal(tom_writer *out, uint8_t secret[TOM_SECRET_LEN], const tom_data_keys *keys, tom_envelope data,
                    tom_bytes content) {
-    uint8_t aad[MAX_AAD_LEN];
+    uint8_t aad[AAD_LEN];
     tom_writer header = *out;
     data.n16 = (uint16_t)keys->n;
-    if (!keys->bound) { // the ciphertext depends on the commitment
-        tom_data_secret(secret, keys, TOM_NO_BYTES);
-        data.commit = tom_commit(data.expiry, data.dst, secret);
-    }
     tom_envelope_write(out, &data);
     size_t start = out->len;
     tom_encrypt(out, keys->key, keys->n, write_aad(&TOM_WRITER(aad), keys, &data), content); // SES-19
-    if (keys->bound) { // the commitment depends on the ciphertext
-        tom_data_secret(secret, keys, (tom_bytes){out->at + start, out->len - start});
-        data.commit = tom_commit(data.expiry, data.dst, secret);
-        tom_envelope_write(&header, &data);
-    }
+    tom_data_secret(secret, keys, (tom_bytes){out->at + start, out->len - start});
+    data.commit = tom_commit(data.expiry, data.dst, secret);
+    tom_envelope_write(&header, &data); // again, now that the commitment is known
 }
 
 bool tom_data_decrypt(tom_writer *content, const tom_data_keys *keys, const tom_envelope *data) {
-    uint8_t aad[MAX_AAD_LEN];
+    uint8_t aad[AAD_LEN];
     return tom_decrypt(content, keys->key, keys->n, write_aad(&TOM_WRITER(aad), keys, data), data->body);
 }

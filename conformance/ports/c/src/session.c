@@ -4,7 +4,7 @@
 enum { MAX_N = 1 << 20, NARROW_WINDOW = 128, WIDE_WINDOW = 1024, PER_PEER = 3, RESP_PAYLOAD_LEN = 5 };
 
 tom_session *tom_find_session(tom_node *node, uint32_t sid) {
-    EACH_SESSION(session)
+    EACH(tom_session, session, sessions)
         if (session->peer && session->local_sid == sid)
             return session;
     return NULL;
@@ -12,7 +12,7 @@ tom_session *tom_find_session(tom_node *node, uint32_t sid) {
 
 // The session with which this node answered a SEAL.
 tom_session *tom_session_from(tom_node *node, uint64_t seal_ref) {
-    EACH_SESSION(session)
+    EACH(tom_session, session, sessions)
         if (session->role == TOM_RESPONDER && session->seal_ref == seal_ref)
             return session;
     return NULL;
@@ -51,12 +51,12 @@ static bool sid_is_taken(tom_node *node, uint32_t sid) {
     return tom_find_session(node, sid) != NULL;
 }
 
-// Chooses this end's sid: a binding id if the node is hardened (HRD-1), and otherwise a random one.
+// Chooses this end's sid (HRD-1).
 static bool choose_sid(tom_node *node, uint32_t *sid, const tom_noise *noise, uint8_t role) {
     uint32_t binding_ids[TOM_BINDING_IDS];
     tom_binding_ids(binding_ids, noise, role);
     for (size_t i = 0; i < TOM_BINDING_IDS; i++) {
-        *sid = node->config.hardened ? binding_ids[i] : tom_draw_u32(node, TOM_DRAW_SID);
+        *sid = binding_ids[i];
         if (*sid != 0 && !sid_is_taken(node, *sid))
             return true;
     }
@@ -64,12 +64,12 @@ static bool choose_sid(tom_node *node, uint32_t *sid, const tom_noise *noise, ui
 }
 
 // HRD-2. `noise` is the state after message 1.
-static bool is_bound(const tom_node *node, uint32_t peer_sid, const tom_noise *noise, uint8_t peer_role) {
+static bool is_binding_id(uint32_t peer_sid, const tom_noise *noise, uint8_t peer_role) {
     uint32_t binding_ids[TOM_BINDING_IDS];
     tom_binding_ids(binding_ids, noise, peer_role);
     for (size_t i = 0; i < TOM_BINDING_IDS; i++)
         if (binding_ids[i] == peer_sid)
-            return node->config.hardened;
+            return true;
     return false;
 }
 
@@ -83,12 +83,10 @@ void tom_write_seal(tom_node *node, tom_writer *out, tom_proof *proof, tom_conta
     tom_writer plain = TOM_WRITER(plaintext);
     seal.kind = TOM_SEAL;
     tom_seal_prologue(&TOM_WRITER(prologue), &seal, &peer->id.pk);
-    node->config.draw(node->config.context, TOM_DRAW_EPHEMERAL, noise.e.b, TOM_KEY_LEN);
-    if (node->config.hardened) {
-        tom_payload_write(&plain, TOM_SEAL, &payload);
-        tom_hedge(&noise.e, TOM_BYTES(prologue), TOM_WRITTEN(plain));
-        plain.len = 0;
-    }
+    node->config.draw(node->config.context, noise.e.b, TOM_KEY_LEN);
+    tom_payload_write(&plain, TOM_SEAL, &payload);
+    tom_hedge(&noise.e, TOM_BYTES(prologue), TOM_WRITTEN(plain));
+    plain.len = 0;
     tom_envelope_write(out, &seal);
     tom_noise_write_first(&noise, out, &node->self, TOM_BYTES(prologue)); // no key that passed IDN-1 makes this fail
     payload.has_sid = payload.has_sid && choose_sid(node, &payload.sid, &noise, TOM_INITIATOR);
@@ -113,7 +111,7 @@ void tom_write_seal(tom_node *node, tom_writer *out, tom_proof *proof, tom_conta
 void tom_write_data(tom_writer *out, tom_proof *proof, tom_session *session, tom_envelope data, tom_bytes content) {
     uint8_t id[TOM_ID_LEN];
     uint32_t n = session->next_n++;
-    tom_data_keys keys = {&session->send_key, &session->ack_root, &session->peer->id, session->role, n, session->bound};
+    tom_data_keys keys = {&session->send_key, &session->ack_root, &session->peer->id, session->role, n};
     data.kind = TOM_DATA;
     data.sid = session->remote_sid;
     tom_data_seal(out, proof->secret, &keys, data, content);
@@ -129,10 +127,10 @@ void tom_write_data(tom_writer *out, tom_proof *proof, tom_session *session, tom
 // the oldest session that is spare or a stranger's.
 static tom_session *place_for_session(tom_node *node, const tom_contact *peer) {
     size_t count = 0;
-    EACH_SESSION(session)
+    EACH(tom_session, session, sessions)
         count += session->peer == peer;
     tom_session *oldest = NULL;
-    EACH_SESSION(session) {
+    EACH(tom_session, session, sessions) {
         bool spare = !session->peer || session->peer->session != session;
         bool may_go = count >= PER_PEER ? session->peer == peer && spare : spare || !session->peer->is_friend;
         if (may_go && (!oldest || session->serial < oldest->serial))
@@ -165,10 +163,12 @@ static void establish(tom_node *node, tom_session *session, tom_contact *peer, c
 // Accepts the session that a SEAL offers, if it may (SES-13, SES-40). `resp` gives the header and the reference.
 void tom_answer_seal(tom_node *node, const tom_link *link, tom_contact *peer, tom_noise *noise,
                      const tom_payload *offer, const tom_envelope *resp) {
+    if (!is_binding_id(offer->sid, noise, TOM_INITIATOR))
+        return;
     const tom_session *used = peer->session;
     bool worn_out = used && TOM_MAX(used->next_n, used->window.top + 1) > MAX_N - WIDE_WINDOW;
     tom_content content;
-    bool is_request = node->config.hardened && offer->content.len == 1 && // HRD-11
+    bool is_request = offer->content.len == 1 && // HRD-11
                       !tom_content_parse(&content, offer->content) && content.type == TOM_CONTENT_PAD;
     tom_session *session = place_for_session(node, peer);
     tom_payload own = {.has_sid = true};
@@ -176,18 +176,16 @@ void tom_answer_seal(tom_node *node, const tom_link *link, tom_contact *peer, to
         return;
     if (!choose_sid(node, &own.sid, noise, TOM_RESPONDER))
         return;
-    bool bound = is_bound(node, offer->sid, noise, TOM_INITIATOR);
 
     uint8_t payload[RESP_PAYLOAD_LEN], envelope[TOM_RESP_LEN];
     tom_writer out = TOM_WRITER(envelope);
     tom_payload_write(&TOM_WRITER(payload), TOM_RESP, &own);
     tom_envelope_write(&out, resp);
-    node->config.draw(node->config.context, TOM_DRAW_EPHEMERAL, noise->e.b, TOM_KEY_LEN);
+    node->config.draw(node->config.context, noise->e.b, TOM_KEY_LEN);
     if (!tom_noise_write_second(noise, &out, TOM_BYTES(payload)))
         return;
     establish(node, session, peer, noise, TOM_RESPONDER, offer);
     session->local_sid = own.sid;
-    session->bound = bound;
     session->seal_ref = resp->ref;
     memcpy(session->resp, envelope, TOM_RESP_LEN); // SES-14
     peer->next_resp_at = node->now + TOM_MINUTE;
@@ -211,12 +209,13 @@ tom_drop tom_on_resp(tom_node *node, const tom_envelope *resp) {
     tom_drop drop = tom_noise_read_second(&noise, &TOM_WRITER(plaintext), &node->self, resp->body);
     if (!drop)
         drop = tom_payload_parse(&payload, TOM_RESP, TOM_BYTES(plaintext));
+    if (!drop && !is_binding_id(payload.sid, &peer->handshake.noise, TOM_RESPONDER))
+        drop = TOM_BAD_RESP;
     if (!drop && !session)
         drop = TOM_CONTACTS_FULL;
     if (!drop) {
         establish(node, session, peer, &noise, TOM_INITIATOR, &payload);
         session->local_sid = resp->sid;
-        session->bound = is_bound(node, payload.sid, &peer->handshake.noise, TOM_RESPONDER);
         TOM_WIPE(peer->handshake); // SES-17
         tom_emit(node, &(tom_output){TOM_SESSION, .peer = peer->id.pk});
     }
@@ -225,7 +224,7 @@ tom_drop tom_on_resp(tom_node *node, const tom_envelope *resp) {
 }
 
 void tom_expire_sessions(tom_node *node) {
-    EACH_SESSION(session) {
+    EACH(tom_session, session, sessions) {
         if (session->peer && tom_due(node, session->began_at + 2 * TOM_LIFE)) // SES-28
             tom_end_session(session);
         for (tom_epoch *epoch = session->window.behind; epoch < session->window.behind + TOM_EPOCHS_BEHIND; epoch++)

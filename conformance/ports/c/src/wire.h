@@ -38,8 +38,7 @@ typedef struct {
 
 // The plaintext of a SEAL or RESP.
 typedef struct {
-    bool sign, has_sid, persists, wide_window;
-    uint8_t max_env; // as coded in pflags
+    bool sign, has_sid, wide_window;
     uint32_t sid;
     tom_bytes content;
 } tom_payload;
@@ -61,7 +60,6 @@ typedef struct {
     uint32_t nonce;                          // REACH?, REACH!, PING
     bool reply;                              // PING
     tom_bytes body;                          // the envelope, the references, or the candidate list
-    tom_bytes trace, stamp;                  // ENVELOPE; a leaf reads trailers, but writes none
 } tom_frame;
 
 typedef struct {
@@ -85,7 +83,7 @@ tom_drop tom_content_parse(tom_content *content, tom_bytes bytes);
 void tom_content_write(tom_writer *out, const tom_content *content);
 
 // frame.c
-tom_drop tom_frame_parse(tom_frame *frame, tom_reader *datagram, size_t max_frame);
+tom_drop tom_frame_parse(tom_frame *frame, tom_reader *datagram);
 void tom_frame_write(tom_writer *out, const tom_frame *frame);
 tom_drop tom_candidates_parse(tom_candidates *list, tom_bytes bytes);
 void tom_candidates_write(tom_writer *out, const tom_candidates *list);

@@ -1,23 +1,12 @@
 // Two leaves on a simulated medium, for what the runner and a short exchange do not reach: both roles of the Noise
 // link, cookies, damaged packets, new keys, renewal and restarts.
+#include "check.h"
 #include "leaf.h"
-
-#include <stdio.h>
-#include <stdlib.h>
-
-#define CHECK(condition) check(condition, #condition, __LINE__)
 
 static tom_leaf leaves[2];
 static uint64_t now;
 static size_t proven, delivered, cookies, stamped_inits;
 static bool unplugged, damaging;
-
-static void check(bool holds, const char *condition, int line) {
-    if (holds)
-        return;
-    fprintf(stderr, "tests/link.c:%d: %s does not hold\n", line, condition);
-    exit(EXIT_FAILURE);
-}
 
 static tom_key seed_of(size_t end) {
     tom_key seed;
