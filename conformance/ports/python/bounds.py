@@ -29,6 +29,7 @@ class Direction(Enum):
 
 # The values that the port does not have, by what it lacks.
 ABSENT = {
+    "sending in stored sessions": ["counter block"],
     "delayed answers": ["taken delay", "ack delay"],
     "a pool of blocks": ["sub-pool reserve"],
     "flow control at a holder": ["burst share", "hand-over burst", "hand-over pace", "refused mail rest"],

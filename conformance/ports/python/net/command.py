@@ -165,7 +165,7 @@ async def _watch(udp: Udp, speaker: Speaker) -> None:
             place = new
             line = f"in the ring at {place['position']}, beside {len(place['leaves'])} members"
             speaker.say("ring", line if place["position"] else "not in the ring", **place)
-        if flow is not None and slowing != flow.pauses.slowed_by():
+        if slowing != flow.pauses.slowed_by():
             slowing = flow.pauses.slowed_by()
             addresses = [address_of(pk) for pk in slowing]
             speaker.say("slowed", f"slowed by {', '.join(addresses) or 'nobody'}", by=addresses)

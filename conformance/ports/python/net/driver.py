@@ -11,7 +11,7 @@ from tom import tuning
 from tom.api.request import Fields
 from tom.candidates import Candidate, from_text
 from tom.drops import Drop, Reason, Refused
-from tom.entropy import Fresh, Stream
+from tom.entropy import Entropy, Fresh, Stream
 from tom.identity import Identity
 from tom.link import MAX_FRAME
 from tom.memory import Config
@@ -43,7 +43,6 @@ from tom.outputs import (
 from tom.records import OFFERED_AGAIN
 
 from .clock import Gone, Moment
-from .drawn import Drawn
 from .kept import Keeper
 
 PACKET = 1_207  # bytes of a datagram that one packet on UDP holds
@@ -94,7 +93,7 @@ class Driver:
         records = storage.read() if config.durable and storage is not None else []
         gone = Gone.of(storage.time) if records and storage is not None else None
         unix_ms = at.unix_ms if gone is None else gone.went_on(at)
-        self.node = Node(me, config, at.now, unix_ms // 1_000)
+        self.node = Node(me, config, at.now, unix_ms // 1_000, Entropy(seed, fresh))
         self.node.reseed(Stream(seed, "open").draw(32))
         if self.node.company is not None:
             self.node.company.reseed_from(fresh)
@@ -102,7 +101,6 @@ class Driver:
         self.end.clock(at.now, at.unix_ms)
         self.drops: Counter[Reason] = Counter()
         self._ahead, self._told_at, self._start = at.ahead, at.now, at.start
-        self._entropy = Drawn(seed, fresh)
         self._application = application
         self._put = put
         self._kept = Keeper()
@@ -197,7 +195,7 @@ class Driver:
 
     def _feed(self, now: int, command: Callable[[Node], T]) -> T:
         """One input, and what it puts out is drained at once."""
-        self.node.begin(now, self._entropy)
+        self.node.begin(now)
         try:
             return command(self.node)
         finally:

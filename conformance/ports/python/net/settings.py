@@ -12,11 +12,5 @@ HAS_ML_KEM = find_spec("kyber_py") is not None
 DEFAULT = Config(
     FULL,
     open=Open(wanted=2, most=tuning.NEIGHBOUR_LIMIT, custody=1_024, prekeys=True),
-    resumes=False,
     hybrid=PREFER if HAS_ML_KEM else None,
-    letters=True,
-    windows=True,
-    order=True,
-    ports=True,
-    sheds=True,
 )

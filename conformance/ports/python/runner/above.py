@@ -1,4 +1,4 @@
-"""The add-on `ports`: its requests (chapter "Conformance": Ports)."""
+"""The codecs of ports, streams, services and files (chapter "Requests for a member": Ports)."""
 
 from __future__ import annotations
 

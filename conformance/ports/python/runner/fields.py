@@ -1,16 +1,16 @@
-"""The structures of the protocol as JSON fields, and back (chapter "Conformance", Fields)."""
+"""The structures of the protocol as JSON fields (chapter "Requests for a member": Fields)."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from typing import Any
 
-from tom import candidates, codec, content, custody, envelope, gossip, link, overlay, stream
+from tom import candidates, codec, content, custody, envelope, gossip, link, overlay
 from tom.beat import Beat, Prekey
 from tom.candidates import Candidate
 from tom.content import Content, RespPayload, SealPayload, Traits
 from tom.drops import Drop, Refused
-from tom.envelope import AckBody, Body, DataBody, Envelope, NackBody, RespBody, SealBody
+from tom.envelope import AckBody, Body, DataBody, Envelope, RespBody, SealBody
 from tom.reader import Contact
 from tom.ring import wire
 
@@ -67,35 +67,6 @@ def _body_out(body: Body) -> Fields:
     return {"ref": body.ref.hex(), "code": body.code, "arg": body.arg}
 
 
-def envelope_in(fields: Fields) -> bytes:
-    env = Envelope(
-        _body_in(fields),
-        fields["expiry"],
-        _sized(fields, "dst", 8),
-        fields["class"],
-        fields["trace"],
-        fields["attempt"],
-        fields["hop"],
-    )
-    return envelope.encode(env)
-
-
-def _body_in(fields: Fields) -> Body:
-    kind = fields["kind"]
-    if kind == "SEAL":
-        return SealBody(fields["kid"], _maybe(fields, "commit", 8), _bytes(fields, "noise"))
-    if kind == "RESP":
-        return RespBody(_sized(fields, "ref", 8), _sized(fields, "sid", 4), _bytes(fields, "noise"))
-    if kind == "DATA":
-        commit = _maybe(fields, "commit", 8)
-        return DataBody(_sized(fields, "sid", 4), fields["n16"], commit, _bytes(fields, "sealed"))
-    if kind == "ACK":
-        return AckBody(tuple((_sized(p, "ref", 8), _sized(p, "secret", 16)) for p in fields["proofs"]))
-    if kind == "NACK":
-        return NackBody(_sized(fields, "ref", 8), fields["code"], fields["arg"])
-    raise ValueError(f"no kind {kind!r}")
-
-
 # Content and payloads
 
 
@@ -118,19 +89,6 @@ def content_out(c: Content) -> Fields:
     return fields
 
 
-def content_in(fields: Fields) -> bytes:
-    type_ = fields["type"]
-    if not 0 <= type_ <= 63:
-        raise Refused("a content type has six bits")
-    if type_ == content.READ:
-        body = b"".join(bytes.fromhex(ref) for ref in fields["refs"])
-    elif type_ == content.CANDIDATES:
-        body = candidates.encode(_candidates_in(fields["candidates"]))
-    else:
-        body = bytes.fromhex(fields.get("bytes") or "")
-    return content.encode(Content(type_, fields["asksAck"], _maybe(fields, "orig", 8), body))
-
-
 def _traits_out(traits: Traits) -> Fields:
     return {"persists": traits.persists, "window": traits.window, "maxEnvelope": traits.max_env}
 
@@ -148,20 +106,12 @@ def seal_payload_of(fields: Fields, sign: bool) -> SealPayload:
     return SealPayload(sign, _maybe(fields, "sid", 4), _traits_in(fields), _bytes(fields, "content"))
 
 
-def seal_payload_in(fields: Fields) -> bytes:
-    return seal_payload_of(fields, fields["sign"]).encode()
-
-
 def resp_payload_out(payload: RespPayload) -> Fields:
     return {"sid": payload.sid.hex()} | _traits_out(payload.traits)
 
 
 def resp_payload_of(fields: Fields) -> RespPayload:
     return RespPayload(_sized(fields, "sid", 4), _traits_in(fields))
-
-
-def resp_payload_in(fields: Fields) -> bytes:
-    return resp_payload_of(fields).encode()
 
 
 # Datagrams
@@ -214,47 +164,6 @@ def _frame_out(frame: codec.AnyFrame) -> Fields:
     return _gossip_frame_out(frame) if isinstance(frame, gossip.Frame) else _open_frame_out(frame)
 
 
-def datagram_in(fields: Fields) -> bytes:
-    return b"".join(link.encode(_any_frame_in(frame)) for frame in fields["frames"])
-
-
-def _any_frame_in(f: Fields) -> link.Encodable:
-    if f["ftype"] in wire.TYPES:
-        return ring.frame_in(f)
-    if f["ftype"] in roles.TYPES:
-        return roles.frame_in(f)
-    if f["ftype"] in encounters.TYPES:
-        return encounters.frame_in(f)
-    if f["ftype"] >= custody.CHECK:
-        return _custody_frame_in(f)
-    if f["ftype"] >= gossip.GOSSIP:
-        return _gossip_frame_in(f)
-    return _open_frame_in(f) if f["ftype"] >= overlay.NEIGHBOUR else _frame_in(f)
-
-
-def _frame_in(f: Fields) -> link.Frame:
-    ftype = f["ftype"]
-    if ftype == link.HELLO:
-        return link.Hello(f["profile"], f["maxFrame"], f.get("unix"), f["features"], f["version"])
-    if ftype == link.ENVELOPE:
-        entries = f.get("trace")
-        trace = None if entries is None else tuple((_sized(e, "handle", 4), e["ms"]) for e in entries)
-        return link.EnvelopeFrame(_bytes(f, "envelope"), trace, _maybe(f, "stamp", 8))
-    if ftype == link.TAKEN:
-        return link.Taken(tuple(bytes.fromhex(ref) for ref in f["refs"]))
-    if ftype == link.PASSED:
-        return link.Passed(_sized(f, "ref", 8))
-    if ftype == link.REACH_Q:
-        return link.ReachQuestion(_sized(f, "handle", 8), f["nonce"], f["ttl"])
-    if ftype == link.REACH_A:
-        return link.ReachAnswer(_sized(f, "handle", 8), f["nonce"], f["distance"])
-    if ftype == link.CANDIDATES:
-        return link.Candidates(_candidates_in(f["candidates"]))
-    if ftype == link.PING:
-        return link.Ping(f["nonce"], f["reply"])
-    raise ValueError(f"no frame type {ftype!r}")
-
-
 # The open network
 
 
@@ -273,24 +182,6 @@ def _open_frame_out(frame: overlay.Frame) -> Fields:
     return {"beat": frame.beat.hex()}
 
 
-def _open_frame_in(f: Fields) -> overlay.Frame:
-    ftype = f["ftype"]
-    if ftype == overlay.NEIGHBOUR:
-        return overlay.Neighbour(f["what"])
-    if ftype == overlay.PEERS:
-        return overlay.Peers(f["answer"], tuple(bytes.fromhex(beat) for beat in f["beats"]))
-    if ftype == overlay.MEET:
-        return overlay.Meet(_sized(f, "by", 8), _bytes(f, "beat"))
-    if ftype == overlay.FIND:
-        return overlay.Find(f["nonce"], _sized(f, "handle", 8))
-    if ftype == overlay.FOUND:
-        beats = tuple(bytes.fromhex(beat) for beat in f["beats"])
-        return overlay.Found(f["nonce"], beats, _contacts_in(f["contacts"]))
-    if ftype == overlay.KEEP:
-        return overlay.Keep(_bytes(f, "beat"))
-    raise ValueError(f"no frame type {ftype!r}")
-
-
 def _gossip_frame_out(frame: gossip.Frame) -> Fields:
     if isinstance(frame, gossip.Gossip):
         return {"round": frame.round, "expiry": frame.expiry, "payload": frame.payload.hex()}
@@ -299,36 +190,12 @@ def _gossip_frame_out(frame: gossip.Frame) -> Fields:
     return {"id": frame.id.hex()} if isinstance(frame, gossip.Graft) else {}
 
 
-def _gossip_frame_in(f: Fields) -> gossip.Frame:
-    ftype = f["ftype"]
-    if ftype == gossip.GOSSIP:
-        return gossip.Gossip(f["round"], f["expiry"], _bytes(f, "payload"))
-    if ftype == gossip.IHAVE:
-        return gossip.Ihave(tuple((_sized(it, "id", 8), it["round"]) for it in f["had"]))
-    if ftype == gossip.GRAFT:
-        return gossip.Graft(_sized(f, "id", 8))
-    if ftype == gossip.PRUNE:
-        return gossip.Prune()
-    raise ValueError(f"no frame type {ftype!r}")
-
-
 def _custody_frame_out(frame: custody.Frame) -> Fields:
     if isinstance(frame, custody.Check):
         return {"nonce": frame.nonce, "refs": [ref.hex() for ref in frame.refs]}
     if isinstance(frame, custody.Store):
         return {"nonce": frame.nonce, "envelope": frame.envelope.hex()}
     return {"nonce": frame.nonce, "ref": frame.ref.hex(), "proof": frame.proof.hex()}
-
-
-def _custody_frame_in(f: Fields) -> custody.Frame:
-    ftype = f["ftype"]
-    if ftype == custody.CHECK:
-        return custody.Check(f["nonce"], tuple(bytes.fromhex(ref) for ref in f["refs"]))
-    if ftype == custody.STORE:
-        return custody.Store(f["nonce"], _bytes(f, "envelope"))
-    if ftype == custody.STORED:
-        return custody.Stored(f["nonce"], _sized(f, "ref", 8), _sized(f, "proof", 8))
-    raise ValueError(f"no frame type {ftype!r}")
 
 
 def _contacts_out(items: tuple[Contact, ...]) -> list[Fields]:
@@ -375,10 +242,3 @@ def beat_in(fields: Fields) -> Beat:
         None if relays is None else _contacts_in(relays),
         routes=fields.get("routes", False),
     )
-
-
-# Byte streams
-
-
-def stream_in(fields: Fields) -> bytes:
-    return stream.join(bytes.fromhex(packet) for packet in fields["packets"])

@@ -1,4 +1,4 @@
-"""The add-on `groups`: its requests (chapter "Conformance": Groups)."""
+"""The add-on `groups-codec`: its requests (chapter "Requests for add-ons": Groups)."""
 
 from __future__ import annotations
 

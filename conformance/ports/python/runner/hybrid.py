@@ -1,4 +1,4 @@
-"""The add-on `hybrid`: the exchange's PADs and keys as JSON fields (chapter "Conformance"). It needs the package `kyber-py`."""
+"""Hybrid encryption: the exchange's PADs and keys as JSON fields (chapter "Requests for a member"). It needs the package `kyber-py`."""
 
 from __future__ import annotations
 

@@ -9,7 +9,6 @@ from typing import Any
 from tom import binding, codec, content, custody, envelope, gossip, handshake, stream, transport
 from tom.beat import check_beat, sign_beat
 from tom.drops import Drop, Reason, Refused
-from tom.entropy import Stream
 from tom.envelope import DataBody, Envelope, RespBody, SealBody
 from tom.identity import Identity, address_of, check_pk, handle_of, pk_of_address, x_pk_of
 
@@ -19,7 +18,7 @@ Request = dict[str, Any]
 Fields = dict[str, Any]
 
 LONGEST_CHAIN = 2**17  # epochs a key is chained on for one request: seconds, not minutes
-HAS_ML_KEM = find_spec("kyber_py") is not None  # only the add-ons `hybrid` and `letters` need that package
+HAS_ML_KEM = find_spec("kyber_py") is not None  # only a member needs that package
 
 
 class Unsupported(Exception):
@@ -100,25 +99,13 @@ def _stream(request: Request) -> Fields:
     return {"packets": [packet.hex() for packet in stream.split(_bytes(request, "bytes"))]}
 
 
-_ENCODERS: dict[str, Callable[[Fields], bytes]] = {
-    "envelope": fields.envelope_in,
-    "content": fields.content_in,
-    "sealPayload": fields.seal_payload_in,
-    "respPayload": fields.resp_payload_in,
-    "datagram": fields.datagram_in,
-    "openDatagram": fields.datagram_in,
-    "stream": fields.stream_in,
-}
-
-
 def _encode(request: Request) -> Fields:
-    try:
-        return {"bytes": _ENCODERS[request["as"]](request["fields"]).hex()}
-    except Refused as why:
-        raise ValueError(str(why)) from None  # what the layout cannot hold is an `error`
+    if request["as"] != "stream":
+        raise Unsupported(f"encode as {request['as']!r}")
+    return {"bytes": stream.join(bytes.fromhex(packet) for packet in request["fields"]["packets"]).hex()}
 
 
-# Identity and entropy
+# Identity
 
 
 def _identity_of(request: Request) -> Fields:
@@ -139,16 +126,6 @@ def _key(request: Request) -> Fields:
 def _commit(request: Request) -> Fields:
     commit = envelope.commit_of(request["expiry"], _bytes(request, "dst", 8), _bytes(request, "secret", 16))
     return {"commit": commit.hex()}
-
-
-def _draw(request: Request) -> Fields:
-    stream = Stream(_bytes(request, "seed", 32), request["label"])
-    out: list[str] = []
-    for size in request["sizes"]:
-        out.append(stream.draw(size).hex())
-        if len(out) == 1 and request.get("reseed") is not None:
-            stream.reseed(_bytes(request, "reseed", 32))
-    return {"bytes": out}
 
 
 # Session
@@ -230,7 +207,6 @@ def _data(request: Request) -> Fields:
         _pk(request, "to"),
         _bytes(request, "sid", 4),
         _bytes(request, "content"),
-        bound=request.get("bound") is True,
         **_header(request),
     )
     return _sealed(sealed.env, sealed.ack_secret)
@@ -245,9 +221,8 @@ def _open_data(request: Request) -> Fields:
     epoch = n // transport.EPOCH
     if epoch > (top or 0) // transport.EPOCH + transport.AHEAD:
         raise Drop(Reason.TOO_FAR_AHEAD)
-    bound = request.get("bound") is True
-    plain = transport.open_data(env, body, _chained(key, epoch), n, _pk(request, "to"), bound)
-    secret = transport.secret_of(_bytes(request, "ackRoot", 32), request["dir"], n, body, bound)
+    plain = transport.open_data(env, body, _chained(key, epoch), n, _pk(request, "to"))
+    secret = binding.data_secret(_bytes(request, "ackRoot", 32), request["dir"], n, body.sealed)
     transport.check_commit(env, body, secret)
     return {"n": n, "content": plain.hex(), "ackSecret": secret.hex()}
 
@@ -298,7 +273,6 @@ _WHAT: dict[str, Callable[[Request], Fields]] = {
     "key": _key,
     "invite": lambda request: invite.read(request["text"]),
     "commit": _commit,
-    "draw": _draw,
     "seal": _seal,
     "open": _open,
     "answer": _answer,
@@ -319,7 +293,7 @@ if HAS_ML_KEM:
 
 
 def inspect(request: Request) -> Fields:
-    """The reply to an `inspect` but for `node`, without its id."""
+    """The reply to an `inspect`, without its id."""
     function = _WHAT.get(request["what"])
     if function is None:
         raise Unsupported(f"inspect {request['what']!r}")

@@ -1,4 +1,4 @@
-"""The add-on `letters`: offers, replies and their keys as JSON fields (chapter "Conformance"). It needs the package `kyber-py`."""
+"""Letters: offers, replies and their keys as JSON fields (chapter "Requests for a member"). It needs the package `kyber-py`."""
 
 from __future__ import annotations
 

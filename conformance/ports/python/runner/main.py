@@ -9,11 +9,9 @@ from .inspect import HAS_ML_KEM, Unsupported, inspect
 from .nodeport import NodePort
 from .radio import Station
 
-# The add-ons are among them.
-PROFILES = ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring", "roles", "radio", "sleep", "encounters", "ports", "groups", "hardening", "merit"]
-PROFILES += ["flow-node", "ports-node", "sensor", "client"]
+PROFILES = ["sensor", "client", "stream", "traversal", "radio", "sleep", "encounters-codec", "groups-codec"]
 if HAS_ML_KEM:
-    PROFILES += ["hybrid", "letters", "hybrid-node", "member"]
+    PROFILES.append("member")
 
 Request = dict[str, Any]
 Reply = dict[str, Any]
@@ -45,7 +43,7 @@ class Port:
         if do == "hello":
             return hello()
         if do == "inspect":
-            return self._node.inspect() if request["what"] == "node" else inspect(request)
+            return inspect(request)
         if do == "reset":
             return self._node.reset(request)
         if do == "step":

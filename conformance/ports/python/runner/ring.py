@@ -1,4 +1,4 @@
-"""The add-on `ring`: frames as JSON fields, and its requests (chapter "Conformance")."""
+"""The ring: its frames as JSON fields, and its requests (chapter "Requests for a member")."""
 
 from __future__ import annotations
 
@@ -31,20 +31,6 @@ def frame_out(frame: wire.Frame) -> Fields:
     if isinstance(frame, wire.Members):
         return {"members": [{"pk": pk.hex()} | locator_out(it) for pk, it in frame.members]}
     return {}
-
-
-def frame_in(f: Fields) -> wire.Frame:
-    ftype, raw = f["ftype"], bytes.fromhex
-    if ftype == wire.LINKS:
-        slots = (wire.Listed(it["slot"], it["server"], it["delay"], raw(it["sector"]), raw(it["head"])) for it in f["slots"])
-        return wire.Links(f["resend"], f["keep"], f["member"], f["since"], f["version"], locator_in(f), tuple(slots))
-    if ftype == wire.ROUTE:
-        return wire.Route(f["nonce"], f["hop"], raw(f["target"]), raw(f["frame"]))
-    if ftype == wire.REPLY:
-        return wire.Reply(f["nonce"], f["hop"], raw(f["from"]), raw(f["frame"]))
-    if ftype == wire.MEMBERS:
-        return wire.Members(tuple((raw(it["pk"]), locator_in(it)) for it in f["members"]))
-    return wire.Near()
 
 
 def locator_out(it: wire.Locator) -> Fields:

@@ -1,27 +1,23 @@
-"""The add-on `roles`: frames as JSON fields, its requests and its outputs (chapter "Conformance")."""
+"""Accounts, presence and audits: their frames as JSON fields, and their requests (chapter "Requests for a member")."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 from typing import Any
 
-from tom.accounts.wire import VITALS, Vitals
+from tom.accounts.wire import Vitals
 from tom.audits import wire
-from tom.audits.wire import AUDIT, AUDITED, Audit, Audited
-from tom.company import Company
+from tom.audits.wire import AUDIT, Audit, Audited
 from tom.drops import Drop
 from tom.identity import Identity, check_signed
-from tom.outputs import AnchorRead, AnchorSet, RoleIs
-from tom.presence.wire import PRESENCE, QUESTION, Claim, Presence, Question
+from tom.presence.wire import Claim, Presence, Question
 from tom.reader import Reader
 
 from .ring import locator_in, locator_out
 
 Fields = dict[str, Any]
 Frame = Vitals | Question | Presence | Audit | Audited
-Event = RoleIs | AnchorSet | AnchorRead
 
-TYPES = range(VITALS, AUDITED + 1)
 raw = bytes.fromhex
 
 
@@ -35,17 +31,6 @@ def frame_out(frame: Frame) -> Fields:
     if isinstance(frame, Audit):
         return _plain(frame, "locator", "received") | locator_out(frame.locator)
     return _plain(frame)
-
-
-def frame_in(f: Fields) -> Frame:
-    ftype = f["ftype"]
-    if ftype == VITALS:
-        return Vitals(f["probation"], f["standing"], f["balance"], f["prompt"], f["delay"], f["lost"])
-    if ftype == QUESTION:
-        return Question(raw(f["pk"]))
-    if ftype == PRESENCE:
-        return Presence(raw(f["pk"]), f["first"], f["days"], tuple(map(_claim_in, f["claims"])))
-    return _order_in(f) if ftype == AUDIT else Audited(raw(f["point"]), f["passed"])
 
 
 def _claim_in(f: Fields) -> Claim:
@@ -82,18 +67,3 @@ def order(request: Fields) -> Fields:
     it = wire.read(AUDIT, Reader(raw(request["bytes"])))
     assert isinstance(it, Audit)
     return {"point": it.point.hex(), "valid": _is_valid(it.observer, it.covered(), it.signature)}
-
-
-def score(company: Company, merit: bool) -> Fields:
-    fields: Fields = {"is": "score", "role": company.roles.role.name.lower()} | _plain(company.signs.score())
-    if merit:
-        fields["relayStanding"] = company.signs.relay_standing()
-        fields |= _plain(company.health.figures(), "probes", "delay")
-    return fields
-
-
-def event_out(event: Event, merit: bool) -> Fields:
-    if isinstance(event, AnchorRead):
-        fields = _plain(event) if merit else _plain(event, "confirmed")
-        return {"is": "anchorRead"} | fields | {"evidence": bool(event.evidence)}
-    return {"is": "role" if isinstance(event, RoleIs) else "anchorSet"} | _plain(event)

@@ -8,10 +8,10 @@ from itertools import count
 
 from network import UNIX
 
-from net.drawn import Drawn
 from tom import envelope, link
 from tom.candidates import Candidate
 from tom.conventions import H
+from tom.entropy import Entropy
 from tom.identity import Identity
 from tom.memory import FULL, Config, Open
 from tom.node import Node
@@ -26,7 +26,7 @@ class Peer:
         self.me = Identity(H(b"peer %d" % n))
         self.address = Candidate(bytes([198, 51, n, 1]), 4_711)
         config = Config(FULL, open=Open(homes, 16, service=3, custody=64, roams=roams))
-        self.node = Node(self.me, config, crowd.now, UNIX + crowd.now // 1_000 if clock else None)
+        self.node = Node(self.me, config, crowd.now, UNIX + crowd.now // 1_000 if clock else None, Entropy(self.me.pk))
         assert self.node.company is not None
         self.company = self.node.company
         self.links: dict[int, Peer] = {}
@@ -35,12 +35,11 @@ class Peer:
         self.readings: list[AnchorRead] = []
         self.away = False
         self.swallows = False  # it takes others' envelopes and passes none on
-        self._entropy = Drawn(self.me.pk)
         self._wake: int | None = None
         self.step(lambda: self.node.candidates((self.address,)))
 
     def step(self, feed: Callable[[], object]) -> None:
-        self.node.begin(self.crowd.now, self._entropy)
+        self.node.begin(self.crowd.now)
         feed()
         for out in self.node.finish():
             self._drive(out)

@@ -13,9 +13,9 @@ from driver_audit import Audit, Case
 from net.clock import Moment
 from net.driver import Application, Driver, Place, Storage
 from tom.candidates import Candidate
-from tom.entropy import Fresh
+from tom.entropy import Entropy, Fresh
 from tom.identity import Identity
-from tom.memory import Config, Entropy
+from tom.memory import Config
 from tom.neighbour import Link
 from tom.node import Node
 from tom.outputs import Deliver, Dial, Output
@@ -78,17 +78,17 @@ class Watch(Case):
 class Watched(Node):
     """A node that tells its audit of each input and each output."""
 
-    def __init__(self, watch: Watch, me: Identity, config: Config, now: int, unix: int | None) -> None:
+    def __init__(self, watch: Watch, me: Identity, config: Config, now: int, unix: int | None, entropy: Entropy) -> None:
         self.watch, self.audit = watch, Audit(watch, self, me.pk)
         self.was_input = True
         if unix is not None:
             self.audit.clock(unix)
-        super().__init__(me, config, now, unix)
+        super().__init__(me, config, now, unix, WatchedEntropy(self.audit, entropy))
 
-    def begin(self, now: int, entropy: Entropy) -> None:
+    def begin(self, now: int) -> None:
         self.audit.begin(now)
         self.was_input = True
-        super().begin(now, WatchedEntropy(self.audit, entropy))
+        super().begin(now)
 
     def finish(self) -> list[Output]:
         if self.me.pk in self.watch.dials:
@@ -172,13 +172,19 @@ class WatchedRecords(Records):
 
 class WatchedEntropy(Entropy):
     def __init__(self, audit: Audit, of: Entropy) -> None:
-        super().__init__({})
         self._audit, self._of = audit, of
 
-    def _draw(self, name: str) -> bytes:
-        drawn = self._of._draw(name)
-        if len(drawn) >= 16:  # shorter ones may come twice
-            self._audit.fresh(drawn)
+    def secret(self) -> bytes:
+        return self._fresh(self._of.secret())
+
+    def id(self) -> bytes:
+        return self._fresh(self._of.id())
+
+    def nonce(self) -> int:
+        return self._of.nonce()  # so short that one may come twice
+
+    def _fresh(self, drawn: bytes) -> bytes:
+        self._audit.fresh(drawn)
         return drawn
 
 

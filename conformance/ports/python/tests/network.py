@@ -1,59 +1,70 @@
-"""A small network of nodes behind their ports, with a clock, delays and loss of its own."""
+"""A small network of nodes, with a clock, delays and loss of its own."""
 
 from __future__ import annotations
 
 import hashlib
 import heapq
-import json
 from collections.abc import Callable
 from typing import Any
 
 import helpers  # noqa: F401  puts the packages on the path
 
-from runner.main import Port
+from runner.nodeport import NodePort, candidate_of
+from runner.traversal import address
+from tom import outputs
 from tom.identity import address_of
+from tom.memory import FULL, LEAF, RELAY, Config
 
 Fields = dict[str, Any]
 UNIX = 1_800_000_000
+PROFILES = {"leaf": LEAF, "relay": RELAY, "full": FULL}
 
 
-SIZES = {"e": 32, "sid": 4, "id": 16, "nonce": 4, "find": 4, "prekey": 32}
-OFFERED = 4  # of each, in one step
+class Probe(NodePort):
+    """A port with the inputs and outputs that the runner does not know."""
 
+    def __init__(self) -> None:
+        super().__init__()
+        self.inputs |= {
+            "check": lambda node, g: node.meeting.check(g["socket"], candidate_of(g["remote"]), bytes.fromhex(g["bytes"])),
+            "say": lambda node, g: node.say(bytes.fromhex(g["payload"])),
+            "setAnchor": lambda node, g: node.open().owner.set_anchor(bytes.fromhex(g["state"])),
+            "readAnchor": lambda node, g: node.open().readings.begin(bytes.fromhex(g["pk"])),
+        }
 
-class Pool:
-    """What a node may draw, each value once. Steps that draw nothing shift nothing."""
+    def step(self, request: Fields) -> Fields:
+        reply = super().step(request)
+        return reply | {"drops": sorted(self.node.drops)}
 
-    def __init__(self, name: str, is_open: bool) -> None:
-        self._name = name
-        self._made = 0
-        self.offered = OFFERED
-        self._lists: dict[str, list[str]] = {what: [] for what in SIZES if is_open or what not in ("find", "prekey")}
-
-    def offer(self) -> dict[str, list[str]]:
-        for what, values in self._lists.items():
-            while len(values) < self.offered:
-                self._made += 1
-                values.append(hashlib.sha256(f"{self._name}/{self._made}".encode()).hexdigest()[: 2 * SIZES[what]])
-        return self._lists
-
-    def drop(self) -> None:
-        for values in self._lists.values():
-            values.clear()
-
-    def drew(self, counts: dict[str, int]) -> None:
-        for what, count in counts.items():
-            del self._lists[what][:count]
+    def show(self, out: outputs.Output) -> Fields | None:
+        shown = super().show(out)
+        if shown is not None and isinstance(out, outputs.Deliver):
+            return shown | {"session": out.session, "direct": out.direct}
+        if isinstance(out, outputs.Check):
+            return {"is": "check", "socket": out.socket, "remote": address(out.remote), "bytes": out.data.hex()}
+        if isinstance(out, outputs.Connect):
+            return {"is": "connect", "pk": out.pk.hex(), "socket": out.socket, "remote": address(out.remote)}
+        if isinstance(out, outputs.Heard):
+            return {"is": "heard", "payload": out.payload.hex()}
+        if isinstance(out, outputs.KeptBy):
+            return {"is": "kept", "message": out.message.hex(), "holders": out.holders}
+        if isinstance(out, outputs.NoPrekey):
+            return {"is": "noPrekey", "pk": out.pk.hex()}
+        if isinstance(out, outputs.TwinOf):
+            return {"is": "twin", "pk": out.neighbour.hex()}
+        if isinstance(out, outputs.SessionIs):
+            return {"is": "session", "pk": out.pk.hex()}
+        return shown
 
 
 class Host:
     """One node with what its driver owes it: Sent, Taken, Persisted, and ticks when it asks for them."""
 
     def __init__(self, net: Net, name: str, profile: str = "leaf", **config: Any) -> None:
-        self.net, self.name, self.profile, self.config = net, name, profile, config
-        self.port = Port()
+        self.net, self.name = net, name
+        self.config = Config(PROFILES[profile], **config)
+        self.port = Probe()
         self.seed = hashlib.sha256(name.encode()).hexdigest()
-        self.entropy = Pool(name, "open" in config)
         self.takes = True  # whether the application takes what is delivered
         self.reads = False
         self.writes = True  # whether records are stored
@@ -71,20 +82,13 @@ class Host:
         self.blob: str | None = None
         self.pk = self.reset(net.unix())
 
-    def ask(self, **request: Any) -> Fields:
-        reply = self.port.answer(json.dumps({"id": 1} | request).encode())
-        assert not reply.keys() & {"error", "unsupported", "starved"}, reply
-        return reply
-
     def reset(self, unix: int | None) -> str:
-        request = {"profile": self.profile, "seed": self.seed, "now": self.net.now, "unix": unix}
-        return str(self.ask(do="reset", config=self.config, **request)["pk"])
+        self.port.start(bytes.fromhex(self.seed), self.config, self.net.now, unix)
+        return self.port.node.me.pk.hex()
 
     def step(self, what: str, **fields: Any) -> Fields:
-        given = {"is": what} | fields
-        reply = self.ask(do="step", now=self.net.now, entropy=self.entropy.offer(), **{"in": given})
-        self.entropy.drew(reply.get("drew", {}))
-        self.drops += reply.get("drops", [])
+        reply = self.port.step({"now": self.net.now, "in": {"is": what} | fields})
+        self.drops += reply["drops"]
         self.wake = reply["wake"]
         for out in reply["out"]:
             self._driven(out)
@@ -145,17 +149,29 @@ class Host:
         return [bytes.fromhex(d["payload"]).decode() for d in self.delivered]
 
     def tables(self) -> Fields:
-        return dict(self.ask(do="inspect", what="node")["is"])
+        node = self.port.node
+        return {
+            "links": len(node.links),
+            "sessions": len(node.sessions.by_sid),
+            "pending": len(node.sessions.pending),
+            "outbox": len(node.outbox.messages),
+            "inbox": len(node.inbox.waiting),
+            "opened": len(node.inbox.opened),
+            "forwards": len(node.relay.held),
+            "returns": len(node.relay.returns),
+        }
+
+    def backup(self) -> str:
+        return str(self.port.snapshot()["blob"])
 
     def restart(self, clock: bool = True, blob: str | None = None) -> None:
         """From what its disk has now, or from a backup."""
-        blob = blob or self.ask(do="snapshot")["blob"]
+        blob = blob or self.backup()
         for number in list(self.links):
             self.net.cut(self, number, closed=True)
         unix = self.net.unix() if clock else None
         self.reset(unix)
-        self.ask(do="restore", blob=blob, now=self.net.now, unix=unix, entropy=self.entropy.offer())
-        self.entropy.drop()  # it does not say what it drew
+        self.port.restore({"blob": blob, "now": self.net.now, "unix": unix})
         self.step("tick")
 
 

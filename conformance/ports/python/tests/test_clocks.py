@@ -8,9 +8,10 @@ from network import UNIX, Net
 from test_rules import Scripted
 from tom import link
 from tom.drops import Reason as R
+from tom.entropy import Entropy
 from tom.envelope import parse
 from tom.identity import Identity
-from tom.memory import FULL, Config, Entropy
+from tom.memory import FULL, Config
 from tom.node import Node
 from tom.outputs import Transmit
 from tom.walltime import OUTVOTED
@@ -25,11 +26,11 @@ class Votes(unittest.TestCase):
     """Times are in seconds ahead of the true one. The node's own clock is an hour ahead."""
 
     def setUp(self) -> None:
-        self.node = Node(Identity(bytes(32)), Config(FULL), 0, UNIX + 3_600)
+        self.node = Node(Identity(bytes(32)), Config(FULL), 0, UNIX + 3_600, Entropy(bytes(32)))
         self.said: list[link.Hello] = []
 
     def pass_to(self, second: int) -> None:
-        self.node.begin(second * 1_000, Entropy({}))
+        self.node.begin(second * 1_000)
 
     def up(self, *numbers: int, dialed: bool = False, name: int | None = None) -> None:
         for number in numbers:

@@ -14,6 +14,7 @@ from tom.beats import distance
 from tom.candidates import Candidate
 from tom.drops import Drop
 from tom.identity import Identity
+from tom.memory import Open
 from tom.overlay import ASK, NO, YES, Find, Found, Keep, Meet, Neighbour, Peers
 from tom.ring import wire
 
@@ -37,11 +38,10 @@ class Played:
         room: int | None = None,
         durable: bool = False,
         prekeys: bool = False,
-        hardened: bool = False,
     ) -> None:
         self.net = Net()
-        part = {"wanted": wanted, "most": 16, "class": service, "prekeys": prekeys} | ({} if room is None else {"custody": room})
-        self.host: Host = self.net.host("one", "full", open=part, durable=durable, hardened=hardened)
+        part = Open(wanted, 16, service, room, prekeys)
+        self.host: Host = self.net.host("one", "full", open=part, durable=durable)
         self.me = Identity(bytes.fromhex(self.host.seed))
         self.name_address(1)
         self.dials: list[tuple[int, bytes]] = []

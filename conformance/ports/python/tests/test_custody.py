@@ -220,7 +220,7 @@ class Holder(unittest.TestCase):
     def test_it_ends_to_the_second(self) -> None:
         """CUS-11."""
         self.store(seal(self.recipient, expiry=UNIX + 100))
-        absent = self.node.host.port._node._it.company.absent  # type: ignore[union-attr]
+        absent = self.node.host.port.node.company.absent  # type: ignore[union-attr]
         assert absent is not None
         self.node.run(98)
         self.assertEqual(len(absent.keeping.kept), 1)

@@ -158,7 +158,7 @@ class Durable(unittest.TestCase):
         self.assertEqual(len(b.delivered), 5)
 
     def test_a_session_is_as_old_as_the_wall_says(self) -> None:
-        """SES-27: 24 h since its handshake, a restart in between."""
+        """SES-28: it is gone 48 h after its handshake, a restart in between."""
         net = self.net
         a, b = (net.host(name, "full", durable=True) for name in ("c", "d"))
         net.join(a, b)
@@ -167,17 +167,16 @@ class Durable(unittest.TestCase):
         net.run(12 * 3_600_000)
         a.restart()
         net.join(a, b)
-        for ms, session in ((11 * 3_600_000, True), (3_600_000, False)):
+        for ms, sessions in ((35 * 3_600_000, 1), (3_600_000, 0)):
             net.run(ms)
-            a.send(b, "again")
-            net.run(1_000)
-            self.assertEqual(b.delivered[-1]["session"], session)
+            a.step("tick")
+            self.assertEqual(a.tables()["sessions"], sessions)
 
     def test_a_bad_blob_stops_nothing(self) -> None:
         rows = b'[[1, "00", {}], [2, "00", null], [3, "00", []], [4, "00", {"sender": 1}]]'
         rows = b'{"now": 1, "unix": null, "records": ' + rows + b"}"
         self.a.reset(None)
-        reply = self.a.ask(do="restore", blob=rows.hex(), now=5, unix=None, entropy=None)
+        reply = self.a.port.restore({"blob": rows.hex(), "now": 5, "unix": None})
         self.assertEqual(reply["pk"], self.a.pk)
 
 

@@ -1,18 +1,21 @@
-"""A relay that replays secrets and forges NACKs (chapter "Hardening"). Each attack is also shown to work without it."""
+"""A relay that replays secrets and forges NACKs (chapter "Hardening")."""
 
 from __future__ import annotations
 
 import json
 import unittest
+from dataclasses import replace
 from typing import Any
+from unittest.mock import patch
 
 from network import Host, Net
 
-from tom import content, envelope, handshake, link
+from tom import binding, content, envelope, handshake, link
 from tom.content import SealPayload, Traits
 from tom.drops import Reason
-from tom.envelope import NO_KEY, AckBody, DataBody, Envelope, NackBody, SealBody
+from tom.envelope import NO_KEY, AckBody, DataBody, Envelope, NackBody, RespBody, SealBody
 from tom.identity import Identity
+from tom.memory import Open
 
 SECRET = "for the session only"
 
@@ -25,10 +28,10 @@ def envelopes_in(datagram: bytes) -> list[Envelope]:
 class Relayed(unittest.TestCase):
     """A and B talk over a relay. The test sees what passes there, and can speak for it."""
 
-    def begin(self, hardened: bool = True, peer_hardened: bool = True, profile: str = "full", **config: Any) -> None:
+    def begin(self, **config: Any) -> None:
         self.net = Net()
-        self.a = self.net.host("a", profile, durable=True, hardened=hardened, **config)
-        self.b = self.net.host("b", profile, hardened=peer_hardened)
+        self.a = self.net.host("a", "full", durable=True, **config)
+        self.b = self.net.host("b", "full")
         self.relay = self.net.host("relay", "relay")
         self.net.join(self.a, self.relay)
         self.net.join(self.b, self.relay)
@@ -72,21 +75,17 @@ class Relayed(unittest.TestCase):
         host.restart(blob=blob)
         self.net.join(host, self.relay)
 
-    def backup(self) -> str:
-        return str(self.a.ask(do="snapshot")["blob"])
-
 
 class ReplayedSecret(Relayed):
     def attack(self) -> str:
         """A spends a counter twice, and the relay answers the second envelope with the secret of the first."""
-        backup = self.backup()
-        self.restart(self.a, backup)
+        [session] = self.a.port.node.sessions.by_sid.values()
         self.deliver("two")
         first = self.sent_by(self.a, DataBody)[-1]
         ack = self.sent_by(self.b, AckBody)[-1].body
         assert isinstance(ack, AckBody)
         secret = dict(ack.proofs)[first.ref]
-        self.restart(self.a, backup)
+        session.next_n -= 1  # as in a snapshot of the running machine
         self.swallow()
         message = self.a.send(self.b, "three")
         self.net.run(2_000)
@@ -108,31 +107,43 @@ class ReplayedSecret(Relayed):
         self.assertEqual(self.a.states[message][-1], "delivered")
         self.assertEqual(self.b.texts(), ["first", "two", "three"])
 
-    def test_it_works_unless_both_ends_are_hardened(self) -> None:
-        for hardened, peer_hardened in ((False, False), (True, False), (False, True)):
-            with self.subTest(a=hardened, b=peer_hardened):
-                self.begin(hardened, peer_hardened)
-                message = self.attack()
-                self.assertEqual(self.a.states[message][-1], "delivered")
+
+class UnboundSession(Relayed):
+    def begin_unbound(self, end: int) -> None:
+        """That end of the first handshake chooses a sid that is no binding id."""
+        choose = binding.first_free_sid
+
+        def unbound(ck: bytes, direction: int, is_taken: Any) -> bytes:
+            return b"mine" if direction == end else choose(ck, direction, is_taken)
+
+        with patch.object(binding, "first_free_sid", unbound):
+            self.begin()
+
+    # Covers: HRD-2
+    def test_its_offer_gets_no_resp_but_the_message_is_proven(self) -> None:
+        self.begin_unbound(binding.INITIATOR)
+        self.assertEqual(self.b.texts(), ["first"])
+        self.assertEqual(self.sent_by(self.b, RespBody), [])
+
+    # Covers: HRD-2
+    def test_its_resp_is_dropped_and_leaves_the_handshake_pending(self) -> None:
+        self.begin_unbound(binding.RESPONDER)
+        self.assertEqual(self.a.drops, [Reason.BAD_RESP])
+        self.assertEqual(self.a.tables()["pending"], 1)
+        self.deliver("two")
+        self.assertEqual(self.sent_by(self.a, DataBody), [])
 
 
 class ForgedNoKey(Relayed):
-    def test_it_works_without_hardening(self) -> None:
-        self.begin(hardened=False)
-        self.send_and_refuse()
-        self.assertIn(SECRET.encode(), self.stolen())
-
     def test_content_stays_in_sessions(self) -> None:
-        """HRD-8, HRD-9, with either kind of peer."""
-        for peer_hardened in (True, False):
-            with self.subTest(peer_hardened=peer_hardened):
-                self.begin(peer_hardened=peer_hardened)
-                messages = [self.send_and_refuse(), self.a.send(self.b, "meanwhile")]
-                self.swallow(False)
-                self.net.run(130_000)
-                self.assertEqual([self.a.states[it][-1] for it in messages], ["delivered"] * 2)
-                self.assertEqual(self.b.texts(), ["first", SECRET, "meanwhile"])
-                self.assertEqual(self.stolen(), [b"first"])
+        """HRD-8, HRD-9."""
+        self.begin()
+        messages = [self.send_and_refuse(), self.a.send(self.b, "meanwhile")]
+        self.swallow(False)
+        self.net.run(130_000)
+        self.assertEqual([self.a.states[it][-1] for it in messages], ["delivered"] * 2)
+        self.assertEqual(self.b.texts(), ["first", SECRET, "meanwhile"])
+        self.assertEqual(self.stolen(), [b"first"])
 
     def test_a_restart_does_not_end_the_renewal(self) -> None:
         self.begin()
@@ -165,32 +176,22 @@ class ForgedNoKey(Relayed):
 
     def test_a_window_that_the_relay_let_fill_makes_no_seal(self) -> None:
         """HRD-9."""
-        self.begin(profile="leaf")
+        self.begin()
         self.swallow()
-        for number in range(130):
+        [session] = self.a.port.node.sessions.by_sid.values()
+        session.traits = replace(session.traits, window=8)  # else flow control would hold the messages first
+        for number in range(10):
             self.a.send(self.b, str(number))
         self.net.run(10)
-        self.assertEqual(len({env.ref for env in self.sent_by(self.a, DataBody)}), 128)
+        self.assertEqual(len({env.ref for env in self.sent_by(self.a, DataBody)}), 8)
         self.assertEqual(self.stolen(), [b"first"])
 
 
 class Copies(Relayed):
-    def test_a_known_copy_never_sends_in_its_sessions(self) -> None:
-        """HRD-6: the second start does not know of the copy."""
-        self.begin(copied=True)
-        self.restart(self.a)
-        self.a.config["copied"] = False
-        self.restart(self.a)
-        self.b.send(self.a, "it still receives")
-        self.net.run(3_000)
-        self.assertTrue(self.a.delivered[-1]["session"])
-        self.deliver("two")
-        self.assertEqual(self.sent_by(self.a, DataBody), [])
-
     def test_a_node_that_could_be_put_back_spends_no_counter_twice(self) -> None:
         """HRD-14."""
-        self.begin(resumes=False)
-        backup = self.backup()
+        self.begin()
+        backup = self.a.backup()
         for text in ("two", "three"):
             self.restart(self.a, backup)
             self.deliver(text)
@@ -203,38 +204,21 @@ class Copies(Relayed):
 
     def test_a_known_copy_makes_new_envelopes_for_custody(self) -> None:
         net = Net()
-        part = {"wanted": 1, "most": 16, "custody": 16}
-        a = net.host("a", "full", durable=True, hardened=True, open=part)
+        a = net.host("a", "full", durable=True, open=Open(1, 16, custody=16))
         a.send(net.host("away"))
         net.run(6_000)
 
         def deposit() -> str:
-            records = json.loads(bytes.fromhex(a.ask(do="snapshot")["blob"]))["records"]
+            records = json.loads(bytes.fromhex(a.backup()))["records"]
             [secret] = [value["deposit"][1] for _, _, value in records if "deposit" in value]
             return str(secret)
 
         first = deposit()
         for copied in (False, True):
-            a.config["copied"] = copied
+            a.config = replace(a.config, copied=copied)
             a.restart()
             net.run(6_000)
             self.assertEqual(deposit() != first, copied)
-
-    def test_records_from_before_hardening_still_open(self) -> None:
-        self.begin(hardened=False, peer_hardened=False)
-        self.swallow()
-        self.a.send(self.b, "two")
-        self.net.run(10)
-        disk = json.loads(bytes.fromhex(self.backup()))
-        for _, _, value in disk["records"]:
-            for name in ("bound", "refused", "wants_session"):
-                value.pop(name, None)
-        self.swallow(False)
-        self.a.config["hardened"] = True
-        self.restart(self.a, json.dumps(disk).encode().hex())
-        self.net.run(3_000)
-        self.assertEqual(self.b.texts(), ["first", "two"])
-        self.assertTrue(self.b.delivered[-1]["session"])
 
     def test_a_generator_that_repeats_gives_other_keys(self) -> None:
         """HRD-5."""

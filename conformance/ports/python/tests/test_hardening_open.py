@@ -37,7 +37,7 @@ def frame_of(body: AckBody | NackBody, expiry: int) -> link.EnvelopeFrame:
 
 class Prekeys(unittest.TestCase):
     def setUp(self) -> None:
-        self.node = Played(wanted=1, room=16, prekeys=True, hardened=True)
+        self.node = Played(wanted=1, room=16, prekeys=True)
         self.node.neighbour(1, OTHER)
         self.tell(PREKEY, UNIX - 5)
 
@@ -78,7 +78,7 @@ class Prekeys(unittest.TestCase):
 
 class Holder(unittest.TestCase):
     def setUp(self) -> None:
-        self.node = Played(wanted=1, room=16, hardened=True)
+        self.node = Played(wanted=1, room=16)
         self.node.neighbour(1, OTHER)
         self.node.neighbour(2, PEOPLE[1])
         self.sealed = seal(RECIPIENT)

@@ -6,16 +6,18 @@ import unittest
 
 from network import Host, Net
 
+from tom.memory import Open
+
 GOSSIP = 17
 
 
-class Open(Net):
+class Dialling(Net):
     """A network whose drivers dial whom they are told to."""
 
     def __init__(self, count: int) -> None:
         super().__init__()
         for n in range(count):
-            host = self.host(f"open {n}", "full", open={"wanted": 3, "most": 8, "class": 3})
+            host = self.host(f"open {n}", "full", open=Open(3, 8, service=3))
             host.step("candidates", candidates=[{"ip": f"198.51.{n}.1", "port": 4_711}])
         for host in self.hosts[1:]:
             self.join(host, self.hosts[0])
@@ -34,7 +36,7 @@ class Open(Net):
 
 class Company(unittest.TestCase):
     def test_everybody_hears_it_once_and_a_tree_is_left(self) -> None:
-        net = Open(8)
+        net = Dialling(8)
         net.pass_time(20)
         counts = []
         for n in range(4):
@@ -48,7 +50,7 @@ class Company(unittest.TestCase):
         self.assertLessEqual(counts[-1], 9, "about one copy a node")
 
     def test_whoever_was_never_met_is_reached(self) -> None:
-        net = Open(10)
+        net = Dialling(10)
         net.pass_time(40)
         pairs = [(a, b) for a in net.hosts for b in net.hosts if a is not b and not linked(a, b)]
         self.assertTrue(pairs, "a handful of links each")

@@ -7,7 +7,9 @@ from typing import Any
 
 from helpers import inspect
 
-from tom import overlay
+from runner.nodeport import candidate_of
+from tom import gossip, link, overlay
+from tom.reader import Contact
 from tom.identity import Identity
 
 NOW = 1_800_000_000
@@ -66,7 +68,21 @@ class Frames(unittest.TestCase):
             {"ftype": 20},
             {"ftype": 8, "nonce": 7, "reply": False},
         ]
-        data = inspect("encode", **{"as": "openDatagram", "fields": {"frames": frames}})["bytes"]
+        raw, contact = bytes.fromhex(beat), Contact(bytes.fromhex(CONTACT["pk"]), tuple(map(candidate_of, CONTACT["candidates"])))
+        written = [
+            overlay.Neighbour(5),
+            overlay.Peers(True, (raw, raw)),
+            overlay.Meet(bytes(8), raw),
+            overlay.Find(7, b"\x22" * 8),
+            overlay.Found(7, (raw,), (contact,)),
+            overlay.Keep(raw),
+            gossip.Gossip(3, NOW, b"\1\2"),
+            gossip.Ihave(((b"\x33" * 8, 1), (b"\x44" * 8, 255))),
+            gossip.Graft(bytes(8)),
+            gossip.Prune(),
+            link.Ping(7, False),
+        ]
+        data = b"".join(map(link.encode, written)).hex()
         self.assertEqual(inspect("openDatagram", bytes=data), {"frames": frames})
         others = inspect("datagram", bytes=data)["frames"]
         self.assertEqual(others, [{"drop": 3}] * 10 + frames[10:], "who takes no part knows none of them")

@@ -34,10 +34,10 @@ class Exchange(Whole):
         self.assertEqual(protections(ann) + protections(ben), ["hybrid"] * 2)
 
     def test_a_classical_peer_gets_only_what_does_not_require_a_key(self) -> None:
-        ann, ben = self.host("ann", hybrid="prefer"), self.host("ben", order=False)
+        ann, ben = self.host("ann", hybrid="prefer"), self.host("ben")
         self.net.join(ann, ben)
         self.assertEqual(self.say(ann, ben, "secret", 130_000, requireHybrid=True), "pending")
-        self.assertEqual(self.say(ann, ben, "plain"), "delivered")
+        self.assertEqual(self.say(ann, ben, "plain", 6_000), "delivered")  # after the gap wait (ORD-5)
         self.assertEqual(ben.texts(), ["plain"])
 
     def test_a_recipient_that_requires_a_key_asks_for_it_and_learns_of_the_classical_copy(self) -> None:
@@ -55,10 +55,10 @@ class Exchange(Whole):
 
     def test_a_pin_outlasts_a_restart_and_ends_only_by_unpin(self) -> None:
         ann, ben = self.pair(hybrid="prefer", durable=True)
-        empty = ben.ask(do="snapshot")["blob"]
+        empty = ben.backup()
         self.say(ann, ben, "one")
         self.restart(ann, ben)
-        ben.config["hybrid"] = None
+        ben.config = replace(ben.config, hybrid=None)
         self.restart(ben, ann, empty)
         self.say(ann, ben, "two", 20_000)
         self.assertEqual(ben.texts(), ["one"])

@@ -12,7 +12,7 @@ from tom.beat import EPOCH, Beat, Prekey, parse_beat, sign_beat
 from tom.content import SealPayload, Traits
 from tom.conventions import SKEW_IP
 from tom.drops import Reason
-from tom.envelope import NO_KEY, Envelope, NackBody, SealBody
+from tom.envelope import Envelope, SealBody
 from tom.handshake import Sealed
 from tom.identity import x_public
 from tom.overlay import Keep
@@ -118,12 +118,6 @@ class OfOthers(unittest.TestCase):
         handshake.open_seal(OTHER, env, SECRET if env.body.kid else None)
         return env.body.kid
 
-    def refuse(self, env: Envelope) -> list[int]:
-        """By NACK NO_KEY; what it is sealed to then."""
-        self.node.said.clear()
-        self.node.hear(1, link.EnvelopeFrame(envelope.encode(Envelope(NackBody(env.ref, NO_KEY, 0), env.expiry))))
-        return [self.kid(env) for env in self.copies()]
-
     def test_the_newest_of_a_contact_counts(self) -> None:
         """PRE-4, PRE-5."""
         self.tell(3, UNIX - 10, UNIX - 5)
@@ -151,17 +145,6 @@ class OfOthers(unittest.TestCase):
         self.tell(1, UNIX - LIFE + HOUR + SKEW_IP + 10, UNIX)
         self.assertEqual([self.kid(self.sealed(HOUR + s)) for s in (7, 8, 9)], [1, 1, 0])
         self.assertEqual(self.node.host.without, [OTHER.pk.hex()])
-
-    def test_whoever_has_it_no_more_gets_all_of_it_again(self) -> None:
-        """PRE-6, PRE-7: the second within the same minute, too, and the application hears of it once."""
-        self.tell(1, UNIX, UNIX)
-        one, two = self.sealed(), self.sealed()
-        self.assertEqual((self.kid(one), self.kid(two)), (1, 1))
-        self.assertEqual((self.refuse(one), self.refuse(two)), ([0], [0]))
-        self.assertEqual(self.kid(self.sealed()), 0)
-        self.assertEqual(self.node.host.without, [OTHER.pk.hex()])
-        self.tell(2, UNIX + 1, UNIX + 1)
-        self.assertEqual(self.kid(self.sealed()), 2)
 
 
 if __name__ == "__main__":

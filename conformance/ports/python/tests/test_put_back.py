@@ -32,9 +32,9 @@ class Counters(Scripted):
         return drops, proofs, sum(isinstance(body, NackBody) and body.code == NO_KEY for body in bodies)
 
     def test_a_counter_spent_twice(self) -> None:
-        """DLV-18, DLV-30: both envelopes have one secret, so the second is not acknowledged."""
+        """DLV-18, SES-42: the second envelope is not acknowledged."""
         first, second = self.data(self.keys, 0, text(b"two")), self.data(self.keys, 0, text(b"three"))
-        self.assertEqual(first.ack_secret, second.ack_secret)
+        self.assertNotEqual(first.ack_secret, second.ack_secret)
         self.send(first)
         self.assertEqual(self.send(second), ([R.REPLAY], [], 1))
         self.assertEqual(self.frames(link.Taken), [])
@@ -76,7 +76,7 @@ class PutBack(unittest.TestCase):
                 a, b = hosts["a"], hosts["b"]
                 net.join(a, b)
                 self.exchange(net, a, b, "first")
-                backup = hosts[old].ask(do="snapshot")["blob"]
+                backup = hosts[old].backup()
                 for text_ in ("second", "third"):
                     self.exchange(net, a, b, text_)
                 hosts[old].restart(blob=backup)

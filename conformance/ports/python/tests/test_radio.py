@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from helpers import skip
-from network import UNIX, Pool
+from network import UNIX
 
 from runner.main import Port
 from tom.radio import wire
@@ -32,7 +32,7 @@ MINUTE, HOUR = 60_000, 3_600_000
 class Station:
     """A node and its mesh, both behind one port."""
 
-    def __init__(self, channel: Channel, kind: str, profile: str = "leaf", unix: int | None = UNIX, **settings: Any) -> None:
+    def __init__(self, channel: Channel, kind: str, profile: str = "sensor", unix: int | None = UNIX, **settings: Any) -> None:
         self.channel, self.place = channel, len(channel.stations)
         channel.stations.append(self)
         self._port, self._process = Port(), None
@@ -40,13 +40,12 @@ class Station:
             self._process = subprocess.Popen([str(REFERENCE)], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
             channel.test.addCleanup(self._process.communicate)
         seed = hashlib.sha256(f"{channel.seed} {self.place}".encode()).hexdigest()
-        self._entropy = Pool(seed, False)
         self.delivered: list[bytes] = []
         self.proven: set[str] = set()
         self.peers: list[str] = []  # of the links that its mesh brought up
         self.node_wake: int | None = None
         self.mesh_wake: int | None = None
-        config = {"skew": 300, "durable": False, "maxEnvelope": 4_096, "limits": {}}
+        config = {"hardened": True, "durable": False, "hybrid": "any", "limits": {}}
         self.pk = self._ask(do="reset", profile=profile, seed=seed, now=0, unix=unix, config=config)["pk"]
         self.air(mesh={"seed": seed, "medium": {"sf": 7}, "packet": 222, "unix": unix} | settings)
 
@@ -59,7 +58,7 @@ class Station:
             self._process.stdin.write(line + b"\n")
             self._process.stdin.flush()
             reply = json.loads(self._process.stdout.readline())
-        assert not reply.keys() & {"error", "unsupported", "starved"}, reply
+        assert not reply.keys() & {"error", "unsupported"}, reply
         return reply
 
     def air(self, **request: Any) -> None:
@@ -73,8 +72,7 @@ class Station:
             self.step(given)
 
     def step(self, given: Fields) -> Fields:
-        reply = self._ask(do="step", now=self.channel.now, entropy=self._entropy.offer(), **{"in": given})
-        self._entropy.drew(reply.get("drew", {}))
+        reply = self._ask(do="step", now=self.channel.now, **{"in": given})
         self.node_wake = reply["wake"]
         for out in reply["out"]:
             if out["is"] == "transmit":
@@ -171,7 +169,7 @@ class OneChannel(unittest.TestCase):
                 channel = Channel(self, " ".join(kinds), loss=0.1)
                 guest = Station(channel, kinds[0], unix=None, join=True)
                 Station(channel, kinds[1], unix=None, relay=True)
-                gateway = Station(channel, kinds[2], "full", gateway=True)
+                gateway = Station(channel, kinds[2], "member", gateway=True)
                 channel.run(lambda guest=guest, gateway=gateway: guest.pk in gateway.peers)  # type: ignore[misc]
                 gateway.send(guest, [b"welcome"])
                 guest.send(gateway, [b"thanks" * 100])

@@ -9,7 +9,8 @@ from test_relay import envelopes
 from test_rules import Scripted
 
 from tom import envelope, link
-from tom.envelope import DataBody, Envelope, NackBody, SealBody
+from tom.entropy import Entropy
+from tom.envelope import DataBody, Envelope, NackBody
 from tom.identity import Identity
 from tom.memory import LEAF, Config
 from tom.node import Node
@@ -170,17 +171,19 @@ class SealedAgain(Scripted):
         self.tick(100)
         self.out.clear()
         self.give(envelope.encode(Envelope(NackBody(data.ref, envelope.NO_KEY, 0), data.expiry)))
-        (seal,) = self.envelopes()
-        self.assertIsInstance(seal.body, SealBody)
+        (request,) = self.envelopes()
+        self.give(self.resp_to(request)[0].raw)
+        (again,) = self.envelopes()
+        self.assertIsInstance(again.body, DataBody)
         self.tick(599)
-        self.assertNotIn(seal.ref, [e.ref for e in self.envelopes()])
+        self.assertNotIn(again.ref, [e.ref for e in self.envelopes()])
         self.tick(1)
-        self.assertEqual([e.attempt for e in self.envelopes() if e.ref == seal.ref], [1])
+        self.assertEqual([e.attempt for e in self.envelopes() if e.ref == again.ref], [1])
 
 
 def between_two() -> tuple[Node, bytes]:
     """A leaf with links 1 and 2, and the handle of somebody it has no link to."""
-    node = Node(Identity(b"\1" * 32), Config(LEAF), 0, 1_800_000_000)
+    node = Node(Identity(b"\1" * 32), Config(LEAF), 0, 1_800_000_000, Entropy(bytes(32)))
     for number in (1, 2):
         node.up(number, Identity(bytes([number + 1]) * 32).pk, 1_400, True)
     return node, b"\7" * 8

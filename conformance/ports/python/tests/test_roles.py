@@ -19,6 +19,7 @@ from tom.audits import orders
 from tom.audits.wire import Audit, Audited
 from tom.conventions import H
 from tom.drops import Reason, Refused
+from tom.entropy import Entropy
 from tom.identity import Identity
 from tom.memory import FULL, Config, Open
 from tom.neighbour import Link
@@ -137,14 +138,15 @@ class Member(unittest.TestCase):
 class Durable(unittest.TestCase):
     def test_only_the_latest_stored_state_is_signed_and_it_outlasts_a_restart(self) -> None:
         net = Net()
-        owner, home = (net.host(name, "full", durable=True, open={"wanted": 2, "most": 8}) for name in "ab")
+        owner, home = (net.host(name, "full", durable=True, open=Open(2, 8)) for name in "ab")
         net.join(owner, home)
 
         def sent(by: str) -> set[tuple[int, bytes]]:
             net.sent.clear()
             net.run(15_000)
             frames = [codec.parse(data[0], data[3:]) for name, _, data in net.sent if name == by]
-            return {claim.anchor for it in frames if isinstance(it, Presence) for claim in it.claims}
+            anchors = {claim.anchor for it in frames if isinstance(it, Presence) for claim in it.claims}
+            return anchors - {(0, bytes(32))}  # each node claims its presence, with or without a state (MRT-3)
 
         owner.writes = False
         for state in (OTHER, ONE):
@@ -163,13 +165,13 @@ class Durable(unittest.TestCase):
 
 class Merit(unittest.TestCase):
     def setUp(self) -> None:
-        self.node = Node(Identity(ONE), Config(FULL, durable=True, open=Open(2, 8)), 0, UNIX)
+        self.node = Node(Identity(ONE), Config(FULL, durable=True, open=Open(2, 8)), 0, UNIX, Entropy(bytes(32)))
 
     def after_crash(self) -> Node:
         for out in self.node.finish():
             if isinstance(out, Persist):
                 self.node.records.persisted(out.kind, out.key, out.version, True)
-        restarted = Node(self.node.me, self.node.config, 0, UNIX)
+        restarted = Node(self.node.me, self.node.config, 0, UNIX, Entropy(bytes(32)))
         restarted.records.restore(self.node.records.snapshot())
         return restarted
 

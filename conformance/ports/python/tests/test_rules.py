@@ -7,10 +7,10 @@ from typing import Any
 
 from network import Host, Net
 
-from tom import content, envelope, handshake, link, transport
+from tom import binding, content, envelope, handshake, link, transport
 from tom.content import Content, RespPayload, SealPayload, Traits
 from tom.drops import Reason as R
-from tom.envelope import AckBody, DataBody, Envelope, NackBody, SealBody
+from tom.envelope import AckBody, DataBody, Envelope, NackBody
 from tom.identity import Identity
 
 HELLO = link.Hello(link.RELAY, 65_538, None)
@@ -44,7 +44,7 @@ class Scripted(unittest.TestCase):
 
     def give(self, raw: bytes, number: int = 1) -> list[int]:
         """An envelope; the drops it causes."""
-        return list(self.feed(link.EnvelopeFrame(raw), number=number).get("drops", []))
+        return list(self.feed(link.EnvelopeFrame(raw), number=number)["drops"])
 
     def tick(self, ms: int) -> None:
         self.net.now += ms
@@ -66,23 +66,32 @@ class Scripted(unittest.TestCase):
         self.out.clear()
         return found
 
-    def seal(self, body: bytes = b"hi", sid: bytes | None = None, **fields: Any) -> handshake.Sealed:
+    def seal(self, body: bytes = b"hi", offers: bool = False, **fields: Any) -> handshake.Sealed:
         self.draws += 1
         plain = fields.pop("plain", None) or content.encode(Content(content.BYTES, True, None, body))
-        payload = SealPayload(self.p.sign_bit, sid, Traits(), plain)
+        payload = SealPayload(self.p.sign_bit, binding.ZERO_SID if offers else None, Traits(), plain)
+        if offers:
+            fields["choose_sid"] = lambda ck: binding.binding_ids(ck, binding.INITIATOR)[0]
         expiry = fields.pop("expiry", self.net.unix() + 1_000)
         to = fields.pop("to", self.pk)
         return handshake.seal(self.p, to, self.draws.to_bytes(32, "big"), payload, expiry=expiry, **fields)
 
     def session(self) -> handshake.Keys:
-        """A session that the neighbour started under the sid 1111; the node's own is kept in `self.sid`."""
-        sealed = self.seal(sid=b"1111")
+        """A session that the neighbour started; the node's own sid is kept in `self.sid`."""
+        sealed = self.seal(offers=True)
         self.assertEqual(self.give(sealed.env.raw), [])
         resp = next(e for e in self.envelopes() if e.kind == envelope.RESP)
         assert isinstance(resp.body, envelope.RespBody)
         payload, keys = handshake.read_resp(self.p, sealed.ephemeral, sealed.state, resp.body.noise)
         self.sid = payload.sid
         return keys
+
+    def resp_to(self, seal: Envelope, longest: int = 1_200) -> tuple[Envelope, handshake.Keys]:
+        """The neighbour's answer to a one-shot of the node."""
+        self.draws += 1
+        opened = handshake.open_seal(self.p, seal)
+        sid = binding.binding_ids(opened.state.ck, binding.RESPONDER)[0]
+        return handshake.answer(opened, self.draws.to_bytes(32, "big"), RespPayload(sid, Traits(max_env=longest)))
 
     def data(self, keys: handshake.Keys, n: int, plain: bytes) -> transport.SealedData:
         key = transport.epoch_key(keys.i2r, n // 64)
@@ -99,9 +108,9 @@ class Links(Scripted):
 
     def test_rates(self) -> None:
         replies = [self.feed(link.Ping(i, False)) for i in range(9)]
-        self.assertEqual([r.get("drops") for r in replies], [None] * 8 + [[R.RATE_LIMITED]])
+        self.assertEqual([r["drops"] for r in replies], [[]] * 8 + [[R.RATE_LIMITED]])
         replies = [self.feed(link.ReachQuestion(self.p.handle, i, 0)) for i in range(9)]
-        self.assertEqual([r.get("drops") for r in replies], [None] * 8 + [[R.RATE_LIMITED]])
+        self.assertEqual([r["drops"] for r in replies], [[]] * 8 + [[R.RATE_LIMITED]])
         self.assertEqual([a.distance for a in self.frames(link.ReachAnswer)], [255] * 8)
         self.out.clear()
         self.tick(60_000)
@@ -113,7 +122,7 @@ class Links(Scripted):
         return Identity(bytes.fromhex(self.n.seed)).handle
 
     def test_receipts_for_nothing(self) -> None:
-        self.assertNotIn("drops", self.feed(link.Taken((bytes(8),))))
+        self.assertEqual(self.feed(link.Taken((bytes(8),)))["drops"], [])
         self.assertEqual(self.feed(link.Passed(bytes(8)))["drops"], [R.RECEIPT_UNKNOWN])
         self.assertEqual(self.feed(link.ReachAnswer(bytes(8), 1, 0))["drops"], [R.REACH_UNKNOWN])
 
@@ -159,11 +168,9 @@ class Receiving(Scripted):
         self.assertEqual(acks, [AckBody(((waits.env.ref, waits.ack_secret),))])
         self.give(waits.env.raw)
         self.assertEqual([e.body for e in self.envelopes()], acks)
-        other = self.data(keys, 0, content.encode(Content(content.BYTES, True, None, b"y")))
-        self.give(other.env.raw)  # the commitment of n = 0 verifies for it as well, so it is acknowledged under its ref
 
     def test_resp_is_repeated_and_limited(self) -> None:
-        one, two = self.seal(sid=b"1111"), self.seal(sid=b"2222")
+        one, two = self.seal(offers=True), self.seal(offers=True)
         for raw in (one.env.raw, one.env.raw, two.env.raw):
             self.give(raw)
         resps = [e.raw for e in self.envelopes() if e.kind == envelope.RESP]
@@ -239,8 +246,7 @@ class Sending(Scripted):
     def test_resp(self) -> None:
         self.send()
         seal = self.envelopes()[0]
-        opened = handshake.open_seal(self.p, seal)
-        good, keys = handshake.answer(opened, b"\3" * 32, RespPayload(b"3333", Traits()))
+        good, keys = self.resp_to(seal)
         wrong_sid = good.raw[:23] + b"none" + good.raw[27:]
         bad = good.raw[:-1] + bytes([good.raw[-1] ^ 1])
         drops = [self.give(raw) for raw in (wrong_sid, bad, good.raw, good.raw)]
@@ -249,17 +255,9 @@ class Sending(Scripted):
         self.send("bb")
         (data,) = self.envelopes()
         assert isinstance(data.body, DataBody)
-        self.assertEqual(data.body.sid, b"3333")
+        self.assertIn(data.body.sid, binding.binding_ids(handshake.open_seal(self.p, seal).state.ck, binding.RESPONDER))
         plain = transport.open_data(data, data.body, keys.i2r, 0, self.p.pk)
-        self.assertEqual(plain, b"\x81\xbb")
-        # NO_KEY: sealed again as a one-shot that offers a sid, with orig.
-        self.give(envelope.encode(Envelope(NackBody(data.ref, envelope.NO_KEY, 0), data.expiry)))
-        (again,) = self.envelopes()
-        assert isinstance(again.body, SealBody)
-        payload = handshake.open_seal(self.p, again).payload()
-        self.assertIsNotNone(payload.sid)
-        self.assertEqual(content.parse(payload.content).orig, data.ref)
-        self.assertEqual(self.give(envelope.encode(Envelope(NackBody(data.ref, 1, 0), data.expiry))), [R.BAD_NACK])
+        self.assertEqual(content.parse(plain).body, b"\xbb")
 
 
 class Held(unittest.TestCase):
@@ -279,7 +277,7 @@ class WithoutClock(unittest.TestCase):
     def test_takes_time_from_a_neighbour(self) -> None:
         net = Net()
         a, b = net.host("a"), net.host("b")
-        a.ask(do="reset", profile="leaf", seed=a.seed, now=net.now, unix=None, config={})
+        a.reset(None)
         given = {"to": b.pk, "payload": "00", "lifetime": None, "class": 2}
         self.assertEqual(a.step("send", **given)["verdict"], "refused")
         net.join(a, b)

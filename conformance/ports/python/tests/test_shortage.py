@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import unittest
+from dataclasses import replace
 from typing import Any
 
 from test_rules import HELLO, Scripted
 
 from tom import content, envelope, handshake, transport
-from tom.content import Content, RespPayload, Traits
+from tom.content import Content
 from tom.drops import Reason as R
 from tom.envelope import DataBody, Envelope, NackBody, SealBody
 from tom.identity import Identity
@@ -22,10 +23,8 @@ class Sender(Scripted):
     def no_key(self, env: Envelope) -> list[int]:
         return self.give(envelope.encode(Envelope(NackBody(env.ref, envelope.NO_KEY, 0), env.expiry)))
 
-    def respond(self, seal: Envelope, sid: bytes, number: int = 1, longest: int = 1_200) -> handshake.Keys:
-        """The neighbour's answer to a one-shot of the node."""
-        opened = handshake.open_seal(self.p, seal)
-        resp, keys = handshake.answer(opened, bytes([number]) * 32, RespPayload(sid, Traits(max_env=longest)))
+    def respond(self, seal: Envelope, longest: int = 1_200) -> handshake.Keys:
+        resp, keys = self.resp_to(seal, longest)
         self.assertEqual(self.give(resp.raw), [])
         self.out.clear()
         return keys
@@ -55,7 +54,7 @@ class Answered(Scripted):
         self.n.takes = True
         self.give(self.seal().env.raw)
         self.out.clear()
-        seal = self.seal(sid=b"1111")
+        seal = self.seal(offers=True)
         self.assertEqual(self.give(seal.env.raw), [R.OPENED_FULL])
         resp = next(e for e in self.envelopes() if isinstance(e.body, envelope.RespBody))
         assert isinstance(resp.body, envelope.RespBody)
@@ -82,15 +81,15 @@ class Long(Sender):
     profile = "full"
 
     def test_measured_with_a_sid_offered_or_not(self) -> None:
-        """DLV-24: 1,075 bytes would fit a SEAL that offers none, and are held all the same."""
+        """DLV-24: 1,067 bytes would fit a SEAL that offers none, and are held all the same."""
         for _ in range(4):
             self.send()
         self.out.clear()
-        self.send(1_074)
+        self.send(1_066)
         (seal,) = self.envelopes()
         self.assertFalse(self.offers(seal))
         self.assertEqual(len(seal.raw), 1_196)
-        self.send(1_075)
+        self.send(1_067)
         self.assertEqual(self.envelopes(), [])
 
     # Covers: DLV-41
@@ -106,8 +105,10 @@ class Long(Sender):
     def test_a_full_window_asks_for_another_session(self) -> None:
         """DLV-24: only one that opens too little asks for none."""
         self.send()
-        self.respond(self.envelopes()[0], b"1111", longest=4_096)
-        for _ in range(128):
+        self.respond(self.envelopes()[0], longest=4_096)
+        [session] = self.n.port.node.sessions.by_sid.values()
+        session.traits = replace(session.traits, window=4)  # else flow control would hold the messages first
+        for _ in range(4):
             self.send()
         self.out.clear()
         self.send(2_000)
@@ -131,62 +132,53 @@ class Handshakes(Sender):
 class NoKey(Sender):
     profile = "full"
 
-    def test_a_one_shot_as_well(self) -> None:
-        """SES-32: sealed again as another one-shot, at most once in 10 s."""
+    def test_a_seal_to_the_identity_key_is_not_sealed_again(self) -> None:
+        """HRD-8."""
         self.send()
         (seal,) = self.envelopes()
-        self.assertEqual(self.no_key(seal), [])
-        (again,) = self.envelopes()
-        self.assertIsInstance(again.body, SealBody)
-        self.assertTrue(self.offers(again))
-        self.assertEqual(content.parse(handshake.open_seal(self.p, again).payload().content).orig, seal.ref)
-        self.assertEqual(self.no_key(seal), [R.BAD_NACK])  # its own, but not under way any more (RTE-37)
-        self.assertEqual(self.no_key(again), [R.NACK_LIMITED])
-        self.net.now += 10_000
-        self.tick(0)
-        newest = self.envelopes()[-1]
-        self.assertEqual((newest.ref, self.no_key(newest)), (again.ref, []))
+        self.assertEqual((self.no_key(seal), self.envelopes()), ([R.BAD_NACK], []))
 
     def test_until_a_new_session_nothing_goes_in_any(self) -> None:
         self.send()
-        self.respond(self.envelopes()[0], b"1111")
+        self.respond(self.envelopes()[0])
         self.send()
         (data,) = self.envelopes()
         self.assertIsInstance(data.body, DataBody)
         self.assertEqual(self.no_key(data), [])
         (seal,) = self.envelopes()
         self.send()
-        self.assertIsInstance(self.envelopes()[0].body, SealBody)
-        keys = self.respond(seal, b"2222", 2)
-        self.send()
-        (data,) = self.envelopes()
-        assert isinstance(data.body, DataBody)
-        self.assertEqual(transport.open_data(data, data.body, keys.i2r, 0, self.p.pk), b"\x81\xaa")
+        self.assertEqual(self.envelopes(), [])
+        resp, keys = self.resp_to(seal)
+        self.give(resp.raw)
+        sent = [(it, it.body) for it in self.envelopes() if isinstance(it.body, DataBody)]
+        contents = [content.parse(transport.open_data(it, body, keys.i2r, body.n16, self.p.pk)) for it, body in sent]
+        self.assertEqual([it.body for it in contents], [b"\xaa"] * 2)
 
 
 class Contacts(Scripted):
     config = {"limits": {"contacts": 16}}
 
-    def one_shot(self, n: int, sid: bytes | None = None) -> list[int]:
+    def one_shot(self, n: int, offers: bool = False) -> list[int]:
         self.p = Identity(bytes([n]) * 32)
-        return self.give(self.seal(sid=sid).env.raw)
+        return self.give(self.seal(offers=offers).env.raw)
 
     def test_a_stranger_gives_way_and_takes_its_session_along(self) -> None:
         self.n.takes = True
         drops = []
         for n in range(1, 18):
-            drops += self.one_shot(n, sid=b"111" + bytes([n]))
+            drops += self.one_shot(n, offers=True)
             self.net.run(10)
         self.assertEqual((drops, self.n.tables()["sessions"]), ([], 16))
 
     def test_who_was_sent_to_is_no_stranger(self) -> None:
-        """MEM-1: also when nothing is under way any more; a message of the node's own may push it out."""
+        """MEM-1: also when nothing is under way any more. It gives way only while strangers lack their share (FLW-35)."""
         known = [Identity(bytes([n]) * 32).pk.hex() for n in range(1, 18)]
         for pk in known[:16]:
             self.n.step("send", to=pk, payload="aa", lifetime=5_000, **{"class": 2})
         self.net.now += 400_000
         self.tick(0)
-        self.assertEqual(self.one_shot(18), [R.CONTACTS_FULL])
+        # Their messages are not taken, so these strangers stay.
+        self.assertEqual([self.one_shot(n) for n in range(18, 23)], [[]] * 4 + [[R.CONTACTS_FULL]])
         reply = self.n.step("send", to=known[16], payload="aa", lifetime=5_000, **{"class": 2})
         self.assertEqual(reply["verdict"], "accepted")
 

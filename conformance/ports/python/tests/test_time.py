@@ -11,8 +11,9 @@ from test_relay import envelopes
 from tom import envelope, link
 from tom.conventions import LAST_SECOND, REKEY, H
 from tom.drops import Drop, Reason, Refused
+from tom.entropy import Entropy
 from tom.identity import Identity
-from tom.memory import Config, Entropy
+from tom.memory import Config
 from tom.node import Node
 from tom.window import ReceiveWindow, Replayed
 
@@ -90,11 +91,11 @@ class Neighbours(unittest.TestCase):
     """CON-14. Times are in seconds; what is said is how far it is ahead of the true time."""
 
     def setUp(self) -> None:
-        self.node = Node(Identity(bytes(32)), Config(), 0, None)
+        self.node = Node(Identity(bytes(32)), Config(), 0, None, Entropy(bytes(32)))
         self.pass_to(0)
 
     def pass_to(self, second: int) -> None:
-        self.node.begin(second * 1_000, Entropy({}))
+        self.node.begin(second * 1_000)
 
     def true(self) -> int:
         return UNIX + self.node.now // 1_000

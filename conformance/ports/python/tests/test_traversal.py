@@ -9,6 +9,7 @@ from network import Fields, Host, Net
 
 from tom import envelope, link
 from tom.candidates import from_text
+from tom.entropy import Entropy
 from tom.envelope import RespBody, SealBody
 from tom.identity import Identity
 from tom.memory import Config, Traversal
@@ -26,7 +27,7 @@ class BehindNat(Host):
     """A node behind a NAT that filters by address and port. Its ports are stable, sequential or random."""
 
     def __init__(self, net: Net, ip: str, ports: str, **settings: bool) -> None:
-        super().__init__(net, ip, "full", traversal={"search": True, "lowPorts": False, "relayed": True} | settings)
+        super().__init__(net, ip, "full", traversal=Traversal(**settings))
         net.hosts.append(self)
         self.ip, self.ports = ip, ports
         self.random = random.Random(ip)
@@ -101,7 +102,7 @@ class Punching(unittest.TestCase):
         self.assertEqual(self.talk("sequential", "sequential"), [False, True])
 
     def test_low_ports_connect_two_random_nats(self) -> None:
-        self.assertEqual(self.talk("random", "random", lowPorts=True), [False, True])
+        self.assertEqual(self.talk("random", "random", low_ports=True), [False, True])
 
     def test_two_failed_tries_start_a_backoff(self) -> None:
         self.assertEqual(self.talk("random", "random"), [False, False])
@@ -135,7 +136,7 @@ class Capacities(unittest.TestCase):
             self.assertEqual(outside.address, from_text("11.0.0.1" if n < OBSERVATIONS else "10.0.0.1", 1))
 
     def test_only_a_punch_in_backoff_is_evicted(self) -> None:
-        node = Node(Identity(bytes(32)), Config(traversal=Traversal()), 0, None)
+        node = Node(Identity(bytes(32)), Config(traversal=Traversal()), 0, None, Entropy(bytes(32)))
         peers = [bytes([n]) * 32 for n in range(CAPACITY + 1)]
         assert node.punches is not None
         self.assertEqual([node.punches.offer(pk) for pk in peers], [True] * CAPACITY + [False])

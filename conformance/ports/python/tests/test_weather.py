@@ -74,7 +74,7 @@ class Weather(unittest.TestCase):
 
     def test_shortage(self) -> None:
         """MEM-2: shortage may delay or refuse, never prove what is not so, nor deliver twice."""
-        limits = {"links": 6, "contacts": 16, "sessions": 1, "pending": 1, "outbox": 8, "proofs": 2, "inbox": 1}
+        limits = {"links": 6, "contacts": 16, "sessions": 2, "pending": 1, "outbox": 8, "proofs": 2, "inbox": 1}
         limits |= {"opened": 64, "delivered": 64, "forwards": 1, "returns": 2, "routes": 1, "asks": 1}
         for seed in range(3):
             self.play(200 + seed, durable=seed == 2, limits=limits)

@@ -1,4 +1,4 @@
-"""Nodes with every chapter switched on, behind their ports."""
+"""Full nodes on a small network."""
 
 from __future__ import annotations
 
@@ -8,8 +8,6 @@ from typing import Any
 
 from network import Host, Net
 
-SWITCHES = {"hardened": True, "windows": True, "order": True, "ports": True}
-
 
 class Whole(unittest.TestCase):
     """Without tests of its own."""
@@ -18,9 +16,7 @@ class Whole(unittest.TestCase):
         self.net = Net()
 
     def host(self, name: str, **config: Any) -> Host:
-        host = self.net.host(name, "full", **(SWITCHES | config))
-        host.entropy.offered = 32
-        return host
+        return self.net.host(name, "full", **config)
 
     def pair(self, **config: Any) -> tuple[Host, Host]:
         ann, ben = self.host("ann", **config), self.host("ben", **config)

@@ -74,7 +74,7 @@ class Absent:
         node = self._node
         if node.hybrid is not None and node.hybrid.keeps_from_custody(m):
             return max(m.due or 0, node.now + 1) if m.waits is Waits.KEY else node.now + FIRST_AGAIN
-        return node.now if node.flow is None else node.flow.custody_from(m)
+        return node.flow.custody_from(m)
 
     def _have_kept(self, messages: list[Message]) -> None:
         envelopes = [m.deposit.env for m in messages if m.deposit is not None]
@@ -108,7 +108,7 @@ class Absent:
                 m.keep_pause = tuning.SENDERS_ROUND_INTERVAL.first
 
     def _come_back(self) -> None:
-        if self._node.config.letters:
+        if self._node.hybrid is not None:
             self.keeping.spread_own()  # LET-1
             self._company.chores.soon(self.keeping.spread_own, FIRST_AGAIN)
 

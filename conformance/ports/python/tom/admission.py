@@ -43,7 +43,7 @@ class Admission:
         plain = arrival.plain
         if arrival.is_marked:
             plain = bytes([plain[0] & ~content.MARK]) + plain[1:]
-        if self._node.doors is None or not plain or plain[0] & content.TYPE != ports.PORT:
+        if not plain or plain[0] & content.TYPE != ports.PORT:
             return content.parse(plain)
         parsed = ports.parse(plain)
         return replace(ports.content_of(parsed.flags, parsed.port, parsed.bytes), asks_ack=parsed.asks_ack, orig=parsed.orig)
@@ -81,7 +81,7 @@ class Admission:
             self._shut_out(arrival.link, arrival.ref)
         if ports.number_of(it) not in ports.OF_THE_NODE:
             self._check_room(arrival, it)
-        if node.doors is not None and ports.flags_of(it) & ports.QUIET:
+        if ports.flags_of(it) & ports.QUIET:
             node.doors.set_quiet(arrival.sender, True)
 
     def _is_open(self, arrival: Arrival, it: Content) -> bool:
@@ -93,7 +93,7 @@ class Admission:
             return False  # PRT-6
         if number in (None, ports.STREAMS):
             return True
-        if number == ports.REVOCATIONS and node.services is not None:
+        if number == ports.REVOCATIONS:
             return node.services.rights.revocation(arrival.sender, ports.bytes_of(it)) is not None
         door = node.door(number)
         return door is not None and door.lets_in(arrival.sender)
@@ -104,10 +104,9 @@ class Admission:
         if key in node.inbox.waiting or node.inbox.delivered.message(key):
             return  # a duplicate takes none
         door = node.door(ports.number_of(it))
-        if node.doors is not None and door is not None:
+        if door is not None:
             node.doors.check_inbox(door, arrival.sender)
-        if node.flow is not None:
-            node.flow.shares.check_inbox(arrival.sender, it.body, door is not None, arrival.fills_gap)
+        node.flow.shares.check_inbox(arrival.sender, it.body, door is not None, arrival.fills_gap)
 
     def check_protection(self, arrival: Arrival, it: Content) -> None:
         """HYB-20."""

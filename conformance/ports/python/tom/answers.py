@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from . import binding, handshake, tuning
+from . import binding, handshake
 from .content import ASKS_ACK, PAD, RespPayload, SealPayload
 from .drops import Drop, Reason
-from .envelope import FULL, NACK_NO_ROUTE, NO_KEY, Envelope, NackBody, RespBody, SealBody
+from .envelope import FULL, NACK_NO_ROUTE, NO_KEY, Envelope, NackBody, RespBody
 from .handshake import Opened
 from .message import Message, Sealed
 from .neighbour import Link
@@ -29,33 +29,32 @@ class Answers:
         self._node = node
         self._again: list[tuple[int, Session]] = []  # RESPs to be repeated, and over which links
         self._answered: dict[bytes, int] = {}  # when this peer last got a RESP
-        self._renewed: dict[bytes, int] = {}  # when this peer's NO_KEY last started a renewal
 
     # The recipient of a SEAL
 
     def answer(self, k: Link, opened: Opened, payload: SealPayload) -> None:
         """A RESP over the in-link at once, one per peer and minute (SES-13)."""
         node = self._node
-        if payload.sid is None or self.repeat(k, opened.env.ref):
+        if payload.sid is None or not binding.is_binding_id(opened.state.ck, binding.INITIATOR, payload.sid):
+            return  # HRD-2
+        if self.repeat(k, opened.env.ref):
             return
         last = self._answered.get(opened.sender)
         if last is not None and node.now - last < MINUTE and not self._worn_out(opened.sender):
-            is_owed = node.config.hardened and _is_empty_pad(payload)  # HRD-11
-            if not is_owed and not self._lacks_session(opened) and not self._lost_its_resp(opened.sender, payload):
+            if not _is_empty_pad(payload) and not self._lacks_session(opened):  # HRD-11
                 return
         if not node.sessions.room():
             return
         try:
-            sid = self._own_sid(opened)
+            sid = binding.first_free_sid(opened.state.ck, binding.RESPONDER, node.sessions.taken_sid)
         except binding.NoFreeSid:
             return
-        env, keys = handshake.answer(opened, node.entropy.ephemeral(), RespPayload(sid, node.config.traits))
+        env, keys = handshake.answer(opened, node.entropy.secret(), RespPayload(sid, node.config.traits))
         session = node.sessions.add(opened.sender, False, (sid, payload.sid), keys, payload.traits, node.now)
         if session is None:
             return
         session.resp, session.seal_ref = env.raw, opened.env.ref
         session.hybrid = opened.under is not None
-        session.bound = self._binds(opened.state.ck, binding.INITIATOR, payload.sid)
         node.renewals.end(opened.sender)
         self._answered[opened.sender] = node.now
         node.records.save_session(session)
@@ -66,24 +65,8 @@ class Answers:
         """The recent one was evicted (FLW-17), or is classical while this one is hybrid (HYB-11)."""
         session = self._node.sessions.current(opened.sender)
         if session is None:
-            return self._node.config.windows
+            return True
         return opened.under is not None and not session.hybrid
-
-    def _own_sid(self, opened: Opened) -> bytes:
-        node = self._node
-        if node.config.hardened:
-            return binding.first_free_sid(opened.state.ck, binding.RESPONDER, node.sessions.taken_sid)
-        return node.outbox.sealer.draw_sid()
-
-    def _binds(self, ck: bytes, peer_direction: int, peer_sid: bytes) -> bool:
-        """HRD-2."""
-        return self._node.config.hardened and peer_sid in binding.binding_ids(ck, peer_direction)
-
-    def _lost_its_resp(self, peer: bytes, payload: SealPayload) -> bool:
-        """NAT-35."""
-        session = self._node.sessions.current(peer)
-        is_empty_pad = _is_empty_pad(payload)
-        return self._node.punches is not None and is_empty_pad and session is not None and session.resp is not None
 
     def _worn_out(self, peer: bytes) -> bool:
         """A fast pair may use a session up within the minute."""
@@ -109,9 +92,7 @@ class Answers:
                 self._node.send_answer(k, session.resp)
 
     def purge(self) -> None:
-        for times, lasts in ((self._answered, MINUTE), (self._renewed, tuning.RENEWAL_PAUSE)):
-            for peer in [peer for peer, at in times.items() if self._node.now - at >= lasts]:
-                del times[peer]
+        self._answered = {peer: at for peer, at in self._answered.items() if self._node.now - at < MINUTE}
 
     # Its sender
 
@@ -131,13 +112,14 @@ class Answers:
             if drop.reason is Reason.BAD_CONTENT:
                 del node.sessions.pending[body.ref]  # authentic, and of no use
             raise
+        if not binding.is_binding_id(pending.state.ck, binding.RESPONDER, payload.sid):
+            raise Drop(Reason.BAD_RESP)  # HRD-2
         sids = (pending.sid, payload.sid)
         del node.sessions.pending[body.ref]
         session = node.sessions.add(pending.peer, True, sids, keys, payload.traits, node.now)
         if session is not None:
             session.seal_ref = body.ref
             session.hybrid = pending.hybrid
-            session.bound = self._binds(pending.state.ck, binding.RESPONDER, payload.sid)
             node.renewals.end(pending.peer)
             node.records.save_session(session)
             node.emit(SessionIs(pending.peer))
@@ -155,7 +137,7 @@ class Answers:
                 raise Drop(Reason.BAD_NACK)  # its message has ended
             return False
         m, sealed = found
-        if sealed is m.deposit and body.code == NO_KEY and node.hybrid is not None and node.config.letters:
+        if sealed is m.deposit and body.code == NO_KEY and node.hybrid is not None:
             node.hybrid.mail.unreadable(m, sealed)
             return True
         if m.now is not sealed or sealed.under_way_on != k.number:
@@ -166,10 +148,8 @@ class Answers:
                 return True
             if self._was_too_old(m, sealed):
                 node.outbox.seal_again(m)
-            elif node.config.hardened:
-                node.renewals.on_no_key(m, sealed)
             else:
-                self._no_key(m, sealed)
+                node.renewals.on_no_key(m, sealed)
             return True
         # NO_ROUTE, FULL, TOO_BIG: a hint (RTE-36). It changes no state and puts nothing off.
         if k.pk != m.to:
@@ -191,22 +171,6 @@ class Answers:
     def _was_too_old(self, m: Message, sealed: Sealed) -> bool:
         """FLW-18."""
         session = sealed.session
-        if self._node.flow is None or session is None:
+        if session is None:
             return False
         return session.proven > sealed.n and self._node.outbox.sealer.carrier(m) is session
-
-    def _no_key(self, m: Message, sealed: Sealed) -> None:
-        """One renewal per peer and 10 s; within them what went in another session, or to a prekey that is no more, is
-        sealed again too (SES-32, PRE-6)."""
-        node, body = self._node, sealed.env.body
-        kid = body.kid if isinstance(body, SealBody) else 0
-        node.prekeys.refused(m.to, kid)
-        last = self._renewed.get(m.to)
-        renew = last is None or node.now - last >= tuning.RENEWAL_PAUSE
-        if renew:
-            self._renewed[m.to] = node.now
-            for session in node.sessions.of(m.to):
-                session.dead = True  # until a new one stands nothing is sent in any
-        elif not kid and (sealed.session is None or sealed.session is node.sessions.usable(m.to, node.now)):
-            raise Drop(Reason.NACK_LIMITED)
-        node.outbox.seal_again(m, renew)

@@ -21,6 +21,11 @@ def binding_ids(ck: bytes, direction: int) -> list[bytes]:
     return [pieces[at : at + SID] for at in range(0, len(pieces), SID)]
 
 
+def is_binding_id(ck: bytes, direction: int, sid: bytes) -> bool:
+    """HRD-2."""
+    return sid in binding_ids(ck, direction)
+
+
 def first_free_sid(ck: bytes, direction: int, is_taken: Callable[[bytes], bool]) -> bytes:
     """HRD-1."""
     for sid in binding_ids(ck, direction):
@@ -29,8 +34,9 @@ def first_free_sid(ck: bytes, direction: int, is_taken: Callable[[bytes], bool])
     raise NoFreeSid
 
 
-def bound_secret(ack_root: bytes, direction: int, n: int, sealed: bytes) -> bytes:
-    """HRD-3. It needs no epoch key, so the recipient can repeat an ACK after it has wiped that."""
+def data_secret(ack_root: bytes, direction: int, n: int, sealed: bytes) -> bytes:
+    """HRD-3. It needs no epoch key, so the recipient can repeat an ACK after it has wiped that.
+    Direction 0 is from the handshake's initiator to its responder."""
     tag = aead_seal(ack_root, direction * 2**32 + n, sealed, b"")
     return H(b"tom-ackb" + tag)[:16]
 

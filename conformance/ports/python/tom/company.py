@@ -34,7 +34,6 @@ from .presence.owner import Owner
 from .presence.reading import Readings
 from .presence.wire import Presence, Question
 from .ring import wire
-from .ring.health import Health
 from .ring.hops import Hops
 from .ring.lists import Lists, Told, View
 from .ring.members import GONE, UNREACHABLE, Members
@@ -116,7 +115,6 @@ class Company:
         self.hops = Hops(node, self)
         self.requests = Requests(node, self)
         self.trust = Trust(node, self)
-        self.health = Health(node, self)
         self.silence = Silence(node, self)
         self.tree = Tree(node)
         self.ledger = Ledger(node, self)

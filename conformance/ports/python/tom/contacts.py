@@ -35,7 +35,7 @@ class Contacts:
         with nothing under way. Those with open messages stay."""
         if pk not in self._used and len(self._used) >= self._node.config.room("contacts"):
             strangers = len(self._used) - len(self._sent_to)
-            few_strangers = self._node.config.windows and strangers < len(self._used) * tuning.STRANGER_SHARE  # FLW-35
+            few_strangers = strangers < len(self._used) * tuning.STRANGER_SHARE  # FLW-35
             idle = [other for other in self._used if not self._busy(other, own or few_strangers)]
             if not idle:
                 return False

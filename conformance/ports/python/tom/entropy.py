@@ -40,3 +40,26 @@ class Stream:
         stream = cipher.encryptor().update(bytes(32 + n))
         self._key = stream[:32]  # the old key is gone (ENT-3)
         return stream[32:]
+
+
+class Entropy:
+    """What a node draws, by its use."""
+
+    def __init__(self, seed: bytes, fresh: Fresh | None = None) -> None:
+        self._session = Stream(seed, "session", fresh)
+        self._routing = Stream(seed, "routing", fresh)
+
+    def secret(self) -> bytes:
+        """Of an ephemeral key or a prekey."""
+        return self._session.draw(32)
+
+    def kem_seed(self) -> bytes:
+        """The `d ‖ z` of an encapsulation key."""
+        return self.secret() + self.secret()
+
+    def id(self) -> bytes:
+        return self._session.draw(16)
+
+    def nonce(self) -> int:
+        """Of a REACH?, a ROUTE or a round of custody."""
+        return int.from_bytes(self._routing.draw(4), "little")

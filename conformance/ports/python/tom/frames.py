@@ -178,7 +178,7 @@ class Frames:
     def routed_ack(self, k: Link, frame: link.EnvelopeFrame) -> None:
         """An ENVELOPE inside ROUTE or REPLY (RNG-24)."""
         env = envelope.parse(frame.envelope)
-        if isinstance(env.body, NackBody) and self._node.config.letters:
+        if isinstance(env.body, NackBody) and self._node.hybrid is not None:
             if not self._node.answers.on_nack(k, env, env.body):  # LET-5
                 raise Drop(Reason.NACK_UNKNOWN)
             return

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from . import content, handshake, transport, tuning
+from . import binding, content, handshake, transport, tuning
 from .above import ports
 from .admission import Admission, Arrival
 from .content import Content
@@ -95,10 +95,6 @@ class Inbox:
             else:
                 self._came_again(k, ref)
             raise Drop(Reason.ALREADY_OPENED)
-        if node.flow is None and len(self.waiting) >= node.config.room("inbox"):
-            raise Drop(Reason.INBOX_FULL)
-        if node.flow is None and node.hybrid is None and len(self.opened) >= node.config.room("opened"):  # FLW-6, HYB-28
-            raise Drop(Reason.OPENED_FULL)
         if not (k.seals.take(node.now) and self.budget.take(node.now)):
             raise Drop(Reason.SEAL_BUDGET)
         opened = self._open(k, env, body)
@@ -149,8 +145,7 @@ class Inbox:
     def _can_remember(self, sender: bytes) -> bool:
         """SES-8, FLW-6."""
         room = self.node.config.room("opened")
-        may_fill = self.node.flow is None or self.node.contacts.is_friend(sender)
-        reserved = 0 if may_fill else int(room * tuning.RESERVE_FOR_FRIENDS)
+        reserved = 0 if self.node.contacts.is_friend(sender) else int(room * tuning.RESERVE_FOR_FRIENDS)
         mine = sum(o.sender == sender for o in self.opened.values())
         return mine < int(room * tuning.SEAL_QUOTA) and len(self.opened) < room - reserved
 
@@ -160,7 +155,7 @@ class Inbox:
         node = self.node
         session = node.sessions.by_sid.get(body.sid)
         if session is None:
-            if node.flow is None or not node.flow.handshakes.overtook_resp(body.sid):
+            if not node.flow.handshakes.overtook_resp(body.sid):
                 self.no_key(k, env)
             raise Drop(Reason.UNKNOWN_SESSION)  # SES-31
         self._admission.check_sender(k, env.ref, session.peer)
@@ -175,17 +170,11 @@ class Inbox:
         except Drop:  # TooOld, TooFarAhead
             self.no_key(k, env)  # one of the two goes on from old records (SES-36)
             raise
-        if node.flow is None and len(self.waiting) >= node.config.room("inbox"):
-            raise Drop(Reason.INBOX_FULL)  # before the tag, so the counter is not spent
         try:
-            plain = transport.open_data(env, body, session.window.key(n), n, node.me.pk, session.bound)
+            plain = transport.open_data(env, body, session.window.key(n), n, node.me.pk)
         except Drop:
-            if session.bound or (session.heard and not self._foreign(env, body, session, n)):
-                if node.config.hardened:
-                    self.no_key(k, env)  # HRD-4
-                raise
-            self.no_key(k, env)
-            raise Drop(Reason.UNKNOWN_SESSION) from None
+            self.no_key(k, env)  # HRD-4
+            raise
         secret = self._secret(session, n, body)
         transport.check_commit(env, body, secret)
         fills_gap = n < (session.window.top or 0)
@@ -213,7 +202,7 @@ class Inbox:
 
     @staticmethod
     def _secret(session: Session, n: int, body: DataBody) -> bytes:
-        return transport.secret_of(session.ack_root, 1 - session.send_dir, n, body, session.bound)
+        return binding.data_secret(session.ack_root, 1 - session.send_dir, n, body.sealed)
 
     def _replayed(self, k: Link, env: Envelope, body: DataBody, session: Session, n: int) -> None:
         """Of an envelope that is known by its `ref` TAKEN again, and the ACK where its message is safe (DLV-18). Of another
@@ -265,14 +254,12 @@ class Inbox:
     def _pad(self, arrival: Arrival, body: bytes) -> bool:
         """Whether it may be acknowledged."""
         node = self.node
-        if node.flow is not None:
-            notices.hear(node.flow, arrival.sender, body)
+        notices.hear(node.flow, arrival.sender, body)
         return node.hybrid is None or arrival.in_session or node.hybrid.on_pad(arrival.link, arrival.sender, body)
 
     def _for_services(self, arrival: Arrival, c: Content, due: Due) -> None:
         """Neither a frame nor a revocation does anything when it comes again, so their ids are not remembered."""
         services, sender, data = self.node.services, arrival.sender, ports.bytes_of(c)
-        assert services is not None  # all others do not know a PORT
         self.node.receipt(arrival.link, due.ref)
         self._credit(arrival, data)
         if ports.number_of(c) == ports.REVOCATIONS:
@@ -290,14 +277,13 @@ class Inbox:
             node.company.ledger.credit(arrival.link, len(payload))
 
     def id_of(self, arrival: Arrival, c: Content) -> bytes:
-        """CNT-6. Another content gets another id (HRD-7), also at a client, which keeps no order."""
-        config = self.node.config
-        if c.orig is None or not (config.hardened or config.order):
-            return c.orig or arrival.ref
+        """CNT-6. Another content gets another id (HRD-7)."""
+        if c.orig is None:
+            return arrival.ref
         key = (arrival.sender, c.orig)
         checksum = H(c.body)[:8]
         known = self._checksums.get(key, checksum)
-        remember(self._checksums, key, known, config.room("delivered"))
+        remember(self._checksums, key, known, self.node.config.room("delivered"))
         return c.orig if known == checksum else numbers.following_none(H(c.orig + checksum)[:8])
 
     def _bytes(self, arrival: Arrival, c: Content, due: Due) -> None:
@@ -335,13 +321,7 @@ class Inbox:
             self._refuse(due, sender)
         if self.node.config.durable:
             self.node.records.save_waiting(entry)
-        self.deliver(entry)  # waits for no record
-
-    def deliver(self, w: Waiting) -> None:
-        if self.node.order is None:
-            self.hand_over(w)
-        else:
-            self.node.order.arrive(w)
+        self.node.order.arrive(entry)  # waits for no record
 
     def hand_over(self, w: Waiting, late: bool = False) -> None:
         self.node.emit(Deliver(w.sender, w.id, w.body, w.in_session, w.direct, w.hybrid, late, w.port))
@@ -390,8 +370,7 @@ class Inbox:
         del self.waiting[key]
         self.delivered.add(key, Was.SILENT if w.silent else Was.MESSAGE)
         self.node.records.forget_waiting(w)
-        if self.node.flow is not None:
-            self.node.flow.shares.taken(w.sender)
+        self.node.flow.shares.taken(w.sender)
 
     def time_stepped(self) -> None:
         for ref, one in self.opened.items():

@@ -246,7 +246,7 @@ class Keeping:
     def on_no_key(self, k: Link, ref: bytes) -> bool:
         """Whether it ended the keeping of an envelope whose prekey is gone (PRE-6)."""
         it = self.kept.get(ref)
-        if it is not None and it.tries and self._node.config.letters:
+        if it is not None and it.tries and self._node.hybrid is not None:
             self._note_unreadable(it.env)
         if it is None or k.handle != it.env.dst:
             return False

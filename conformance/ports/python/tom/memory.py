@@ -67,16 +67,8 @@ class Config:
     limits: Mapping[str, int] = field(default_factory=dict)
     open: Open | None = None
     traversal: Traversal | None = None
-    hardened: bool = True  # it follows the chapter "Hardening"
-    merit: bool = True  # it follows the chapter "Merit"
     copied: bool = False  # its driver knows that the records it reads back are a copy (HRD-6)
-    resumes: bool = True  # it sends in sessions that it reads back, which only firmware may do (HRD-14)
     hybrid: str | None = None  # its policy; None: it is classical
-    letters: bool = False
-    windows: bool = False  # it keeps windows and shares, and heeds pause notices
-    order: bool = False
-    ports: bool = False  # with streams and services
-    sheds: bool = False  # under a flood it leaves PINGs and requests unanswered (ACC-26, ACC-27)
 
     def room(self, table: str) -> int:
         return self.limits.get(table, CAPACITIES[table])
@@ -146,50 +138,3 @@ class Bucket:
             return False
         self._credit -= self._period
         return True
-
-
-class Starved(Exception):
-    """A list of a step's entropy is at its end."""
-
-    def __init__(self, which: str) -> None:
-        super().__init__(which)
-        self.which = which
-
-
-class Entropy:
-    """What one step may draw, each list from its front (CNF-4)."""
-
-    def __init__(self, lists: Mapping[str, list[bytes]]) -> None:
-        self._lists = {name: list(values) for name, values in lists.items()}
-        self.drew: dict[str, int] = {}
-
-    def _draw(self, name: str) -> bytes:
-        values = self._lists.get(name)
-        if not values:
-            raise Starved(name)
-        self.drew[name] = self.drew.get(name, 0) + 1
-        return values.pop(0)
-
-    def ephemeral(self) -> bytes:
-        return self._draw("e")
-
-    def kem_seed(self) -> bytes:
-        """The `d ‖ z` of an encapsulation key."""
-        return self._draw("e") + self._draw("e")
-
-    def sid(self) -> bytes:
-        return self._draw("sid")
-
-    def id(self) -> bytes:
-        return self._draw("id")
-
-    def nonce(self) -> int:
-        """Of a REACH?, little endian like every integer."""
-        return int.from_bytes(self._draw("nonce"), "little")
-
-    def find(self) -> int:
-        """Of a ROUTE or a round of custody."""
-        return int.from_bytes(self._draw("find"), "little")
-
-    def prekey(self) -> bytes:
-        return self._draw("prekey")

@@ -16,6 +16,7 @@ from .contacts import Contacts
 from .conventions import LAST_SECOND, LIFE, MS
 from .doors import Door, Doors, application_port
 from .drops import Drop, Reason, Refused
+from .entropy import Entropy
 from .envelope import MAX_PAIRS, AckBody, Envelope, NackBody, encode, made
 from .flow.order import Order
 from .flow.sender import Flow
@@ -23,7 +24,7 @@ from .frames import Frames
 from .identity import Identity, check_pk, handle_of
 from .inbox import Inbox
 from .meeting import Meeting
-from .memory import ANY, REQUIRE, Config, Entropy
+from .memory import ANY, REQUIRE, Config
 from .message import Message, Sealed
 from .neighbour import FIRST, Link, Outgoing
 from .outbox import Outbox
@@ -54,11 +55,11 @@ def _hybrid(node: Node) -> Hybrid:
 
 
 class Node:
-    def __init__(self, me: Identity, config: Config, now: int, unix: int | None) -> None:
+    def __init__(self, me: Identity, config: Config, now: int, unix: int | None, entropy: Entropy) -> None:
         self.me = me
         self.config = config
         self.now = now
-        self.entropy = Entropy({})
+        self.entropy = entropy
         self._wall = WallTime(now, unix, config.skew)
         self.links: dict[int, Link] = {}
         self.contacts = Contacts(self)
@@ -79,10 +80,10 @@ class Node:
         self.sessions.dropped = self.records.forget_session
         self.frames = Frames(self)
         self.hybrid = None if config.hybrid is None else _hybrid(self)
-        self.flow = Flow(self) if config.windows else None
-        self.order = Order(self) if config.order else None
-        self.doors = Doors(self) if config.ports else None
-        self.services = Services(self) if config.ports else None
+        self.flow = Flow(self)
+        self.order = Order(self)
+        self.doors = Doors(self)
+        self.services = Services(self)
         self.api = Api(self)
         self._layers = [it for it in (self.hybrid, self.order, self.services, self.flow) if it is not None]
         self.sessions.is_friend = self.contacts.is_friend
@@ -98,21 +99,21 @@ class Node:
         self._receipts: dict[int, dict[bytes, None]] = {}
         self.drops: list[Reason] = []
 
-    # What the optional parts decide
+    # What the upper layers decide
 
     def flow_of(self, m: Message) -> Flow | None:
         """None if the message is in no queue (FLW-7)."""
         return self.flow if m.visible or m.is_live else None
 
     def door(self, port: bytes | None) -> Door | None:
-        return None if self.doors is None else self.doors.ports.get(port)
+        return self.doors.ports.get(port)
 
     def blocks(self, pk: bytes) -> bool:
-        return self.doors is not None and pk in self.doors.blocked
+        return pk in self.doors.blocked
 
     def is_quiet(self, handle: bytes) -> bool:
         """PRT-4."""
-        return self.doors is not None and self.doors.is_quiet(handle)
+        return self.doors.is_quiet(handle)
 
     def requires_hybrid(self, port: bytes | None) -> bool:
         door = self.door(port)
@@ -134,10 +135,9 @@ class Node:
         if self.unix is not None and self.unix > expiry + grace:
             raise Drop(Reason.EXPIRED)
 
-    def begin(self, now: int, entropy: Entropy) -> None:
+    def begin(self, now: int) -> None:
         """A step begins: a `now` earlier than the last one counts as the last one (DRV-5)."""
         self.now = max(self.now, now)
-        self.entropy = entropy
         self.drops = []
         # Nothing wakes for these, so they must end before the input meets them (SES-7, SES-25, SES-28, SES-39).
         self.outbox.give_up_handshakes()
@@ -150,7 +150,7 @@ class Node:
         for _ in range(PASSES):
             self._run()
             self._flush()
-            if not self._layers or self.deadline() != self.now:  # a layer may make something due in the one below
+            if self.deadline() != self.now:  # a layer may make something due in the one below
                 break
         out, self._out = self._out, []
         return out
@@ -312,15 +312,12 @@ class Node:
         self.contacts.sends_to(to)
         if self.hybrid is not None:
             self.hybrid.pairs.enter(to)  # it is no stranger any more (HYB-17)
-        if self.doors is not None:
-            self.doors.set_quiet(to, False)
+        self.doors.set_quiet(to, False)
         return m.id
 
     def _content(self, port: str | None, payload: bytes) -> content.Content:
         if port is None:
             return content.Content(content.BYTES, body=payload)
-        if self.doors is None:
-            raise Refused("this node has no ports")
         return ports.content_of(0, application_port(port), payload)
 
     def read(self, sender: bytes, message: bytes) -> None:

@@ -54,15 +54,12 @@ class Outbox:
         theirs = session.traits.max_env if session is not None else MAX_ENVELOPE
         check_length(len(m.content.body), min(node.config.max_env, theirs))
         self._check_links(len(m.content.body))
-        if node.doors is not None and m.port is not None:
+        if m.port is not None:
             node.doors.check_outbox(m)
-        if node.flow is not None:
-            node.flow.shares.check_outbox(m)
-        if node.order is not None:
-            m.id = node.order.numbers.id_for(m)
+        node.flow.shares.check_outbox(m)
+        m.id = node.order.numbers.id_for(m)
         self.accept(m)
-        if node.order is not None:
-            node.order.numbers.written(m)
+        node.order.numbers.written(m)
         self._to_be_kept(m)
         return m
 
@@ -164,7 +161,7 @@ class Outbox:
         if not self.sealer.seal(m):
             if m.session_only or room < 2:  # DLV-25: the PAD needs room too
                 raise Refused("no room for what asks for a session")
-            m.id = m.id or self._draw_id()
+            m.id = m.id or following_none(self._node.entropy.id())
         self.messages[m.id] = m
         if flow := self._node.flow_of(m):
             flow.add(m)
@@ -172,10 +169,6 @@ class Outbox:
         if m.waits is Waits.SESSION:
             self.ask_for_session(m)
         return m
-
-    def _draw_id(self) -> bytes:
-        id_ = self._node.entropy.id()
-        return id_ if self._node.order is None else following_none(id_)
 
     def _sealed(self, m: Message) -> None:
         self._trim(m)
@@ -203,7 +196,7 @@ class Outbox:
         offers = [self._refs[p.ref] for p in node.sessions.pending.values() if p.peer == m.to and p.ref in self._refs]
         under_way = [owner for owner, sealed in offers if owner.now is sealed]
         has_room = len(self.messages) < node.config.room("outbox")
-        eager = node.flow.handshakes if node.flow is not None and has_room and not under_way else None  # FLW-34
+        eager = node.flow.handshakes if has_room and not under_way else None  # FLW-34
         pause = tuning.SESSION_REQUEST_INTERVAL if eager is None else eager.pause(m.to)
         last = self._padded.get(m.to)
         if last is not None and now - last < pause:
@@ -216,10 +209,8 @@ class Outbox:
             return again
         elif has_room:
             self.control(m.to, content.PAD, b"", m.expiry)
-        elif node.config.hardened:
-            self._send_bare_pad(m, node.unix + BARE_PAD_LIFE)
         else:
-            return again
+            self._send_bare_pad(m, node.unix + BARE_PAD_LIFE)
         self._padded[m.to] = now
         return again
 
@@ -255,7 +246,7 @@ class Outbox:
 
     # Sealing again
 
-    def seal_again(self, m: Message, renew: bool = False) -> None:
+    def seal_again(self, m: Message) -> None:
         """A new envelope under the same id and expiry, its attempts from 0 (SES-33)."""
         node = self._node
         if m.id not in self.messages:
@@ -270,7 +261,7 @@ class Outbox:
         m.queued = m.look_at = m.due = None
         if node.unix is None:
             m.waits = Waits.CLOCK  # read back from its record: nothing is sealed without wall time (CON-11)
-        elif self.sealer.seal(m, renew):
+        elif self.sealer.seal(m):
             self._sealed(m)
         elif m.session_only:
             self._end(m)  # never as a one-shot (CNT-9), and a new list will be fresher
@@ -288,8 +279,7 @@ class Outbox:
 
     def session_stands(self, session: Session) -> None:
         """What waited for a session is sealed in it, in the order it came."""
-        if self._node.flow is not None:
-            self._node.flow.handshakes.session_stands(session.peer)
+        self._node.flow.handshakes.session_stands(session.peer)
         for m in list(self.messages.values()):
             if m.to != session.peer or m.waits is Waits.WINDOW:
                 continue
@@ -312,7 +302,6 @@ class Outbox:
             raise Drop(Reason.BAD_PROOF)
         if sealed.session is not None:
             sealed.session.settle(sealed.n, proven=True)
-            self._node.records.save_proven(sealed.session)
         if sealed.kept:  # it says nothing of ways
             self._end(m, "proof")
             return
@@ -328,7 +317,7 @@ class Outbox:
             if sealed.copies:
                 self._node.renewals.shown(sealed.session, max(copy.left_at for copy in sealed.copies.values()))
             self.session_stands(sealed.session)  # its window is open again
-        elif self._node.flow is not None:
+        else:
             self._node.flow.handshakes.seal_proven(m)
         company = self._node.company
         if over_relay and company is not None:
@@ -522,4 +511,3 @@ class Outbox:
     def next_end(self) -> int | None:
         """The wall second at which the next message ends."""
         return min((m.expiry + self._node.config.skew + 1 for m in self.messages.values()), default=None)
-

@@ -33,7 +33,7 @@ class Theirs:
 
     prekey: Prekey
     told_at: int = 0  # the time of its owner's newest peer record
-    gone: bool = False  # its owner says that it has it no more (PRE-6)
+    gone: bool = False  # its owner says that it has it no more (HRD-12)
     missed: bool = False  # the application knows that something went to the identity key instead (PRE-7)
 
 
@@ -68,7 +68,7 @@ class Prekeys:
         self._last = self._last % LAST_KID + 1
         while self.secret(self._last) is not None:  # one of a clock that was ahead
             self._last = self._last % LAST_KID + 1
-        it = Own(self._last, unix, self._node.entropy.prekey(), self._node.now)
+        it = Own(self._last, unix, self._node.entropy.secret(), self._node.now)
         self._own = sorted([*self._own, it], key=lambda it: it.created)
         self._node.records.save_prekey(it, lambda: self._written(it))
 
@@ -85,8 +85,7 @@ class Prekeys:
     def hear(self, beat: Beat) -> None:
         """From a good beat."""
         said = beat.prekey
-        if self._node.config.hardened:
-            self._follow(beat)
+        self._follow(beat)
         if not self._uses or said is None or said.kid == 0 or said.created > beat.time or beat.pk not in self._node.contacts:
             return
         known = self._theirs.get(beat.pk)
@@ -132,12 +131,6 @@ class Prekeys:
         """LET-1."""
         it = self._theirs.get(pk)
         if it is not None and it.prekey.created < created:
-            it.gone = True
-
-    def refused(self, pk: bytes, kid: int) -> None:
-        """NACK NO_KEY; a newer one may have been told meanwhile."""
-        it = self._theirs.get(pk)
-        if it is not None and it.prekey.kid == kid:
             it.gone = True
 
     # Time

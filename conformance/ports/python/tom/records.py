@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from . import doors, stored, tuning
+from . import doors, stored
 from .conventions import MS
 from .delivered import Was
 from .drops import Refused
@@ -89,16 +89,10 @@ class Records:
 
     def save_session(self, s: Session) -> None:
         if self._on and self._node.unix is not None:
-            s.proven_saved = s.proven
             made = self._node.unix - (self._node.now - s.made) // MS
             value = stored.session_out(s, made, self._node.inbox.delivered.newest_of(s.peer))
-            value["friend"] = self._node.config.windows and self._node.contacts.is_friend(s.peer)
+            value["friend"] = self._node.contacts.is_friend(s.peer)
             self._save(SESSION, _key(s.sid_in), value)
-
-    def save_proven(self, s: Session) -> None:
-        """A restart counts from what was proven (SES-27). The record may lag, but by less than ends the session."""
-        if s.proven - s.proven_saved >= tuning.COUNTER_BLOCK // 2 and self._node.sessions.by_sid.get(s.sid_in) is s:
-            self.save_session(s)
 
     def open_version(self, s: Session) -> Version | None:
         return self._open(SESSION, _key(s.sid_in))
@@ -171,7 +165,7 @@ class Records:
             self._save(ACCOUNTS, _key(b""), value)
 
     def save_presence(self, it: Entry) -> None:
-        if self._on and (it.claim.version or self._node.config.merit):  # PRS-12, MRT-4
+        if self._on:  # PRS-12, MRT-4
             self._save(PRESENCE, it.pk[:KEY], stored.presence_out(it))
 
     def forget_presence(self, pk: bytes) -> None:
@@ -252,31 +246,19 @@ class Records:
             self._records[where] = Record(self._version, durable=self._version)
             self.disk[where] = value
         for w in self._node.inbox.waiting.values():
-            self._node.inbox.deliver(w)  # only now is it known which messages they may follow
-        if self._node.config.hardened:
-            if self._node.config.copied:
-                self._distrust()
-            if not self._node.config.resumes:
-                self._only_receive()
-            self._node.renewals.resume()
+            self._node.order.arrive(w)  # only now is it known which messages they may follow
+        if self._node.config.copied:
+            self._distrust()
+        self._node.renewals.resume()
         for m in list(self._node.outbox.messages.values()):
             self._node.outbox.resume(m)
 
     def _distrust(self) -> None:
-        """The original may have spent these counters and published these secrets (HRD-6). The records are written again,
-        because the next start may not know that they were a copy."""
-        for session in self._node.sessions.by_sid.values():
-            session.dead = True
-            self.save_session(session)
+        """The original may have published these secrets (HRD-6). The records are written again, because the next start may
+        not know that they were a copy."""
         for m in self._node.outbox.messages.values():
             if self._node.outbox.discard_deposits(m):
                 self.save_message(m)
-
-    def _only_receive(self) -> None:
-        """The records may have been put back unnoticed, so their counters may be spent (HRD-14)."""
-        for session in self._node.sessions.by_sid.values():
-            session.dead = True
-            session.refused |= session.bound or self._node.hybrid is None
 
     def _restore(self, kind: int, key: bytes, value: Any) -> None:
         node = self._node
@@ -323,7 +305,7 @@ class Records:
             node.company.owner.restore(int(value[0]), bytes.fromhex(value[1]))
         elif kind == PAIR and node.hybrid is not None:
             node.hybrid.pairs.restore(value)
-        elif kind == DECISION and node.doors is not None and key == _key(doors.RECORD):
+        elif kind == DECISION and key == _key(doors.RECORD):
             node.doors.restore(value)
-        elif kind == DECISION and node.services is not None:
+        elif kind == DECISION:
             node.services.rights.restore(value)

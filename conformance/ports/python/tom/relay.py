@@ -78,9 +78,8 @@ class Relay:
         held = Held(env, frame, k, node.now)
         if node.company is not None:
             node.company.ledger.charge(k, len(env.raw))
-            if node.config.sheds:
-                waiting = sum(h.queued is None or h.queued.blocked for h in self.held)
-                self.overload.count_crowd(waiting, len({h.in_link.number for h in self.held}), node.now)
+            waiting = sum(h.queued is None or h.queued.blocked for h in self.held)
+            self.overload.count_crowd(waiting, len({h.in_link.number for h in self.held}), node.now)
             held.sparse = self.overload.on_copy(k, node.company.ledger.payer(k), node.now)
         entry = self.returns.get(ref)
         if entry is not None and env.attempt in entry.attempts:
@@ -121,7 +120,7 @@ class Relay:
     def sheds(self, k: Link) -> bool:
         """Whether the link's PINGs and requests are dropped."""
         node = self._node
-        return node.config.sheds and node.company is not None and self.overload.sheds(node.company.ledger.payer(k), node.now)
+        return node.company is not None and self.overload.sheds(node.company.ledger.payer(k), node.now)
 
     def _receipt(self, k: Link, ref: bytes) -> None:
         if not k.floods:

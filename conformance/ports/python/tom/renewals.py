@@ -1,4 +1,4 @@
-"""What NACK NO_KEY does at a hardened sender (chapter "Hardening": No downgrade)."""
+"""What NACK NO_KEY does at the sender (chapter "Hardening": No downgrade)."""
 
 from __future__ import annotations
 
@@ -71,10 +71,7 @@ class Renewals:
         if in_use is not None:
             in_use.refused_at = self._node.now
         for session in self._node.sessions.of(peer):
-            if not session.refused:
-                session.refused = True
-                session.dead = True
-                self._node.records.save_session(session)
+            session.dead = True
 
     def _keep_envelope(self, message: Message) -> None:
         """The NACK may be forged, so the envelope goes on. Its record says so, or a restart would make a SEAL of it."""
@@ -85,24 +82,19 @@ class Renewals:
             self._node.records.save_message(message)
 
     def resume(self) -> None:
-        """Finds the renewals that a restart interrupted, in the records that were read back."""
+        """After a restart, a renewal is under way with each peer that had a session or whose message waits for one (HRD-14)."""
         node = self._node
-        peers = {message.to for message in node.outbox.messages.values() if message.wants_session}
-        for session in node.sessions.by_sid.values():
-            if session.refused and session is node.sessions.current(session.peer):
-                peers.add(session.peer)
-        self._peers = {peer for peer in peers if node.sessions.usable(peer, node.now) is None}
+        self._peers = {message.to for message in node.outbox.messages.values() if message.wants_session}
+        self._peers |= {session.peer for session in node.sessions.by_sid.values()}
 
     def shown(self, session: Session, since: int) -> None:
         """The peer had this session at that time or later, so an earlier NACK was wrong (FLW-33)."""
         node = self._node
-        if node.flow is None or session.refused_at is None or since <= session.refused_at or not self.under_way(session.peer):
+        if session.refused_at is None or since <= session.refused_at or not self.under_way(session.peer):
             return
-        session.refused = False
         session.refused_at = None
         session.dead = False
         self.end(session.peer)
-        node.records.save_session(session)
         node.outbox.session_stands(session)
 
     def end(self, peer: bytes) -> None:
@@ -118,7 +110,7 @@ class Renewals:
         return min(self._request_at.values(), default=None)
 
     def run(self) -> None:
-        """A peer that is not hardened may have left a request unanswered, and the next NO_KEY may be an hour away."""
+        """A request may have been lost, and the next NO_KEY may be an hour away."""
         outbox = self._node.outbox
         due = [peer for peer, at in self._request_at.items() if at <= self._node.now]
         for peer in due:

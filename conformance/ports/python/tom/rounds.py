@@ -79,7 +79,7 @@ class Rounds:
     def begin(self, envelopes: list[Envelope], found: Callable[[bytes, bytes], None], is_sender: bool) -> None:
         """All envelopes have the same place."""
         dst, by_ref = envelopes[0].dst, {env.ref: env.raw for env in envelopes}
-        it = Round(self._node.entropy.find(), dst, by_ref, found, self._node.now, [], set(by_ref))
+        it = Round(self._node.entropy.nonce(), dst, by_ref, found, self._node.now, [], set(by_ref))
         remember(self._open, it.nonce, it, MOST)
         self._ask_ring(it, REPEATS)
         it.direct = self._direct(dst, is_sender)

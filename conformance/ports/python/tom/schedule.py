@@ -140,8 +140,7 @@ class Schedule:
             return  # it leaves now
         if m.visible and not self._node.config.relayed:
             return  # NAT-29
-        attempt = m.attempt + 2 if self._node.config.windows else max(2, m.attempt)
-        q = Query(m.handle, len(now.env.raw), attempt, m.to, k.number)
+        q = Query(m.handle, len(now.env.raw), m.attempt + 2, m.to, k.number)
         other = self._node.routes.choose(q, may_ask=False)
         if isinstance(other, Link) and other is not k and not other.blocked:
             k.withdraw(m)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
-from . import binding, content, envelope, handshake, transport, tuning
+from . import binding, content, envelope, handshake, transport
 from .above import ports
 from .content import Content, SealPayload
 from .drops import Refused
@@ -21,13 +21,13 @@ if TYPE_CHECKING:
 SEAL_OVER = envelope.HEADER + 1 + 8 + 96 + 1 + 4  # all but the content, a sid counted in (DLV-24)
 DATA_OVER = envelope.HEADER + 4 + 2 + 8 + 16
 
+
 class Sealer:
     def __init__(self, node: Node) -> None:
         self._node = node
 
-    def seal(self, m: Message, renew: bool = False) -> bool:
-        """Puts a new envelope on the message. False: it is held as content until a session carries it (DLV-24).
-        With `renew` it is a one-shot that offers a sid, whatever sessions there are (SES-32)."""
+    def seal(self, m: Message) -> bool:
+        """Puts a new envelope on the message. False: it is held as content until a session carries it (DLV-24)."""
         node = self._node
         if m.of_exchange:
             env, secret = self._classical(m.to, self._plain(m), m.expiry, envelope.MAX_HOP)
@@ -35,7 +35,7 @@ class Sealer:
         if self._must_wait(m):
             return False
         plain = self._marked(m, None if node.hybrid is None else node.hybrid.current(m.to))
-        session = None if renew else self.carrier(m)
+        session = self.carrier(m)
         if session is not None:
             return self._put(m, self._data(m, session, plain))
         if m.session_only or ports.flags_of(m.content) & ports.SESSION or self._would_downgrade(m):  # PRT-5
@@ -78,7 +78,7 @@ class Sealer:
     def _would_downgrade(self, m: Message) -> bool:
         """Whether a relay may have brought about that no session carries it, by a NACK or by keeping proofs (HRD-9)."""
         node = self._node
-        if not node.config.hardened or m.is_empty_pad:
+        if m.is_empty_pad:
             return False
         if node.renewals.under_way(m.to):
             return True
@@ -113,7 +113,6 @@ class Sealer:
         return False
 
     def _data(self, m: Message, session: Session, plain: bytes) -> Sealed:
-        self._reserve(m, session)
         n, key = session.take_n()
         sealed = transport.seal_data(
             key,
@@ -125,20 +124,8 @@ class Sealer:
             plain,
             expiry=m.expiry,
             class_=m.class_,
-            bound=session.bound,
         )
         return Sealed(sealed.env, sealed.env.ref, sealed.ack_secret, session, n)
-
-    def _reserve(self, m: Message, session: Session) -> None:
-        """No n leaves before its reservation is durable, if sessions survive a restart (SES-20)."""
-        if not self._node.config.durable:
-            return
-        if session.next_n >= session.reserved:
-            session.reserved = session.next_n + 1 + tuning.COUNTER_BLOCK  # behind the one that leaves
-            self._node.records.save_session(session)
-        waited = self._node.records.open_version(session)
-        if waited is not None:
-            m.barrier.add(waited)
 
     def deposit(self, m: Message) -> Sealed | None:
         """The same content as a one-shot that offers no session, for others to keep (CUS-3). None: its recipient has
@@ -152,7 +139,7 @@ class Sealer:
         if session is not None and SEAL_OVER - 4 + len(plain) > session.traits.max_env:
             return None
         payload = SealPayload(node.me.sign_bit, None, node.config.traits, plain)
-        ephemeral, prekey = node.entropy.ephemeral(), node.prekeys.to_seal_to(m.to, m.expiry)
+        ephemeral, prekey = node.entropy.secret(), node.prekeys.to_seal_to(m.to, m.expiry)
         sealed = handshake.seal(
             node.me,
             m.to,
@@ -163,7 +150,7 @@ class Sealer:
             hop=0,
             prekey=prekey,
             pair_key=None if key is None else key.secret,
-            hedged=node.config.hardened,
+            hedged=True,
         )
         return Sealed(sealed.env, sealed.env.ref, sealed.ack_secret, under=None if key is None else key.name, prekey=prekey)
 
@@ -175,8 +162,8 @@ class Sealer:
         """A SEAL to the identity key that offers no session, and its secret (HYB-3, LET-1)."""
         node = self._node
         payload = SealPayload(node.me.sign_bit, None, node.config.traits, plain)
-        ephemeral, hedged = node.entropy.ephemeral(), node.config.hardened
-        sealed = handshake.seal(node.me, to, ephemeral, payload, expiry=expiry, class_=envelope.CONTROL, hop=hop, hedged=hedged)
+        ephemeral = node.entropy.secret()
+        sealed = handshake.seal(node.me, to, ephemeral, payload, expiry=expiry, class_=envelope.CONTROL, hop=hop, hedged=True)
         return sealed.env, sealed.ack_secret
 
     def bare_pad(self, to: bytes, expiry: int) -> Sealed:
@@ -202,13 +189,11 @@ class Sealer:
     def _handshake(self, m: Message, plain: bytes, key: Key | None, offers: bool) -> handshake.Sealed:
         node = self._node
         sid, choose_sid = None, None
-        if offers and node.config.hardened:
+        if offers:
             sid = binding.ZERO_SID  # until the handshake has come far enough to give one
             choose_sid = partial(binding.first_free_sid, direction=binding.INITIATOR, is_taken=node.sessions.taken_sid)
-        elif offers:
-            sid = self.draw_sid()
         payload = SealPayload(node.me.sign_bit, sid, node.config.traits, plain)
-        ephemeral = node.entropy.ephemeral()
+        ephemeral = node.entropy.secret()
         prekey = None if self.asks_for_renewal(m) else node.prekeys.to_seal_to(m.to, m.expiry)
         return handshake.seal(
             node.me,
@@ -218,7 +203,7 @@ class Sealer:
             expiry=m.expiry,
             class_=m.class_,
             prekey=prekey,
-            hedged=node.config.hardened,
+            hedged=True,
             pair_key=None if key is None else key.secret,
             choose_sid=choose_sid,
         )
@@ -226,13 +211,6 @@ class Sealer:
     def asks_for_renewal(self, m: Message) -> bool:
         """Such a PAD goes to the identity key: the prekey may really be gone, and there is nothing to read (HRD-10)."""
         return m.is_empty_pad and self._node.renewals.under_way(m.to)
-
-    def draw_sid(self) -> bytes:
-        """Differs from every sid live or pending here (SES-12)."""
-        while True:
-            sid = self._node.entropy.sid()
-            if not self._node.sessions.taken_sid(sid):
-                return sid
 
 
 # What a SEAL with a sid, a commitment and `orig` adds to a payload.

@@ -49,17 +49,13 @@ class Session:
     order: int
     send_epoch: int = 0
     next_n: int = 0
-    reserved: int = tuning.COUNTER_BLOCK  # counters below it may leave (SES-20); the first record has the first block
     proven: int = -1
-    proven_saved: int = -1  # as its record has it
     unsettled: set[int] = field(default_factory=set)
-    dead: bool = False  # answered NO_KEY, or did not survive: nothing more is sent in it (SES-27)
+    dead: bool = False  # answered NO_KEY, or was read from a record: nothing more is sent in it (SES-27)
     heard: bool = False  # something of it authenticated
     resp: bytes | None = None
     seal_ref: bytes = b""
-    bound: bool = False  # its proofs depend on the ciphertext (HRD-2)
-    refused: bool = False  # NO_KEY or a restart began a renewal at a hardened node (HRD-8, HRD-14)
-    refused_at: int | None = None  # when, if it was in use until then (FLW-33)
+    refused_at: int | None = None  # when NO_KEY began a renewal, if it was in use until then (FLW-33)
     hybrid: bool = False  # HYB-1
 
     @property
@@ -166,7 +162,7 @@ class Sessions:
 
     def _victim(self) -> Session | None:
         """The oldest that nobody is sent to in."""
-        if self._config.windows and len(self.by_sid) >= EVICTS_FROM:
+        if len(self.by_sid) >= EVICTS_FROM:
             return min(self.by_sid.values(), key=self._worth)
         return next((s for s in self.by_sid.values() if self.current(s.peer) is not s or not s.unsettled), None)
 

@@ -29,14 +29,10 @@ def session_out(s: Session, made_unix: int, known: list[tuple[bytes, bool]]) -> 
         "initiator": s.initiator,
         "sids": [s.sid_in.hex(), s.sid_out.hex()],
         "ack_root": s.ack_root.hex(),
-        "send": [s.send_key.hex(), s.send_epoch, s.reserved, s.proven],
         "traits": [s.traits.persists, s.traits.window, s.traits.max_env],
         "made": made_unix,
         "order": s.order,
-        "dead": s.dead,
-        "bound": s.bound,
         "hybrid": s.hybrid,
-        "refused": s.refused,
         "heard": s.heard,
         "seal_ref": s.seal_ref.hex() if s.heard else "",  # answered no more (SES-14); before that the RESP is not kept
         "top": w.top,
@@ -50,39 +46,29 @@ def session_out(s: Session, made_unix: int, known: list[tuple[bytes, bool]]) -> 
 
 
 def session_in(f: Fields, made: int, now: int, parked: int) -> Session:
+    """It only receives: the record may have been put back unnoticed, so its counters may be spent (HRD-14)."""
     keys = {int(e): bytes.fromhex(k) for e, k in f["keys"].items()}
     window = ReceiveWindow(b"", parked)
     window.top, window.newest, window.keys = f["top"], f["newest"], keys
     window.bits = {int(e): b for e, b in f["bits"].items()}
     window.complete = set(f["complete"])
     window.left = {e: now for e in keys if e < window.newest}
-    send_key, epoch, reserved, proven = f["send"]
-    s = Session(
+    return Session(
         bytes.fromhex(f["peer"]),
         f["initiator"],
         bytes.fromhex(f["sids"][0]),
         bytes.fromhex(f["sids"][1]),
         bytes.fromhex(f["ack_root"]),
-        bytes.fromhex(send_key),
+        b"",
         window,
         Traits(*f["traits"]),
         made,
         f["order"],
-        send_epoch=epoch,
-        next_n=reserved,  # a restart goes on at the block's end (SES-20)
-        reserved=reserved,
-        proven=proven,
-        proven_saved=proven,
-        dead=f["dead"],
-        bound=f.get("bound", False),
+        dead=True,
         hybrid=f.get("hybrid", False),
-        refused=f.get("refused", False),
         heard=f["heard"],
         seal_ref=bytes.fromhex(f["seal_ref"]),
     )
-    # At the block's end the distance to what is proven may be over the window for good (SES-21).
-    s.dead |= not s.open_window()
-    return s
 
 
 def message_out(m: Message) -> Fields:

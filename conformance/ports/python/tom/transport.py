@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from . import envelope
-from .binding import bound_secret
-from .conventions import HMAC, REKEY, aead_open, aead_seal, le, same_secret
+from .binding import data_secret
+from .conventions import REKEY, aead_open, aead_seal, le, same_secret
 from .drops import Drop, Reason
 from .envelope import DataBody, Envelope, commit_of, flags_of, vt_of
 from .identity import handle_of
@@ -29,20 +29,9 @@ def epoch_key(key: bytes, epochs: int) -> bytes:
     return key
 
 
-def ack_secret_of(ack_root: bytes, direction: int, n: int) -> bytes:
-    """Direction 0 is from the handshake's initiator to its responder."""
-    return HMAC(ack_root, bytes([direction]) + le(n, 4))[:16]
-
-
-def secret_of(ack_root: bytes, direction: int, n: int, body: DataBody, bound: bool) -> bytes:
-    """The secret of a DATA that was received."""
-    if bound:
-        return bound_secret(ack_root, direction, n, body.sealed)
-    return ack_secret_of(ack_root, direction, n)
-
-
-def _aad(vt: int, flags: int, expiry: int, to: bytes, sid: bytes, n: int, commit: bytes | None) -> bytes:
-    return b"ToM1-data" + bytes([vt, flags]) + le(expiry, 4) + to + sid + le(n, 4) + (commit or b"")
+def _aad(vt: int, flags: int, expiry: int, to: bytes, sid: bytes, n: int) -> bytes:
+    """The commitment depends on the ciphertext, so it cannot be in here (HRD-3)."""
+    return b"ToM1-data" + bytes([vt, flags]) + le(expiry, 4) + to + sid + le(n, 4)
 
 
 def seal_data(
@@ -60,19 +49,13 @@ def seal_data(
     prove: bool = True,
     hop: int = envelope.MAX_HOP,
     attempt: int = 0,
-    bound: bool = False,
 ) -> SealedData:
     """`key` is that of the epoch of n; the nonce is the full n (SES-19)."""
     dst = handle_of(to)
-    aad = _aad(vt_of(envelope.DATA), flags_of(class_, trace, prove), expiry, to, sid, n, None)
-    if bound:  # the commitment depends on the ciphertext, so it cannot be in the AAD (HRD-3)
-        sealed = aead_seal(key, n, aad, content)
-        secret = bound_secret(ack_root, direction, n, sealed)
-        commit = commit_of(expiry, dst, secret) if prove else None
-    else:
-        secret = ack_secret_of(ack_root, direction, n)
-        commit = commit_of(expiry, dst, secret) if prove else None
-        sealed = aead_seal(key, n, aad + (commit or b""), content)
+    aad = _aad(vt_of(envelope.DATA), flags_of(class_, trace, prove), expiry, to, sid, n)
+    sealed = aead_seal(key, n, aad, content)
+    secret = data_secret(ack_root, direction, n, sealed)
+    commit = commit_of(expiry, dst, secret) if prove else None
     body = DataBody(sid, n & 0xFFFF, commit, sealed)
     return SealedData(envelope.made(Envelope(body, expiry, dst, class_, trace, attempt, hop)), secret)
 
@@ -85,9 +68,9 @@ def rebuild_n(n16: int, top: int | None) -> int:
     return min(options, key=lambda n: (abs(n - near), n))
 
 
-def open_data(env: Envelope, body: DataBody, key: bytes, n: int, to: bytes, bound: bool = False) -> bytes:
+def open_data(env: Envelope, body: DataBody, key: bytes, n: int, to: bytes) -> bytes:
     """The content, else BadTag. `key` is that of the epoch of n."""
-    aad = _aad(env.raw[0], env.raw[1], env.expiry, to, body.sid, n, None if bound else body.commit)
+    aad = _aad(env.raw[0], env.raw[1], env.expiry, to, body.sid, n)
     content = aead_open(key, n, aad, body.sealed)
     if content is None:
         raise Drop(Reason.BAD_TAG)

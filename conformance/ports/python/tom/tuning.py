@@ -70,7 +70,6 @@ CLOCK_JUMP = 60 * SECOND
 # Session
 SEAL_QUOTA = 1 / 4
 PENDING_LIMIT = ByProfile(full=4, other=1)
-COUNTER_BLOCK = 64
 PEER_SESSION_LIMIT = 3
 NO_KEY_RATE = Budget(per_minute=60.0, burst=8)
 RENEWAL_PAUSE = 10 * SECOND

@@ -166,7 +166,7 @@ class Ledger:
     def _store_if_grown(self) -> None:
         """MRT-9."""
         growth = self.own.took + self.own.gave - self._stored_sum
-        if self._node.config.merit and growth >= self._stored_sum // 16 + UNSTORED:
+        if growth >= self._stored_sum // 16 + UNSTORED:
             self._store()
 
     def _record(self) -> dict[str, Any]:

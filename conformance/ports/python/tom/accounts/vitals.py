@@ -1,9 +1,8 @@
-"""How the network is doing, and what follows (chapter "Accounts and roles": Score, Vital signs)."""
+"""How the network is doing, and what follows (chapter "Accounts and roles": Vital signs)."""
 
 from __future__ import annotations
 
 from collections import deque
-from dataclasses import dataclass
 from statistics import median_low
 from typing import TYPE_CHECKING
 
@@ -24,15 +23,6 @@ RING_TRIP = 400  # RNG-22
 FALL_CHECK = 750  # one check sees a fall and the next tells it, which is within 0.5 s to 2 s (MRT-7)
 
 
-@dataclass(frozen=True)
-class Score:
-    given: int
-    taken: int
-    balance: int
-    standing: int | None
-    probation: bool
-
-
 class Signs:
     def __init__(self, node: Node, company: Company) -> None:
         self._node = node
@@ -44,22 +34,6 @@ class Signs:
         company.chores.soon(self._each_epoch, EPOCH_MS)
         company.chores.soon(self._each_hour, HOUR)
 
-    def score(self) -> Score:
-        """ACC-14."""
-        ledger = self._company.ledger
-        return Score(ledger.own.gave, ledger.own.took, ledger.balance, self._heard("standing"), bool(self._heard("probation")))
-
-    def relay_standing(self) -> int | None:
-        """MRT-8."""
-        company = self._company
-        accounts = company.ledger.accounts
-        relays = [k for k in company.near() if k.pk in accounts and accounts[k.pk].gave]
-        if not relays:
-            return None
-        relay = max(relays, key=lambda k: accounts[k.pk].gave)
-        said = company.bonds[relay.number].vitals
-        return None if said is None else said.standing
-
     # Neighbours (ACC-17)
 
     def tell(self, k: Link) -> None:
@@ -70,8 +44,7 @@ class Signs:
             self._node.put(k, FIRST, Vitals(payer.probation, payer.standing, ledger.balance, *map(self._measured, SIGNS)))
 
     def standings_changed(self) -> None:
-        if self._node.config.merit:
-            self._company.chores.soon(self._check_falls, FALL_CHECK)
+        self._company.chores.soon(self._check_falls, FALL_CHECK)
 
     def _check_falls(self) -> None:
         """MRT-7. It checks all neighbours, because those on probation share the standing of their block."""

@@ -49,23 +49,23 @@ def open_port(node: Node, request: Request) -> Fields:
     before = node.door(port_of(name))
     require_hybrid = request.flag("require_hybrid", before is not None and before.require_hybrid)
     door = Door(name, request.addresses("allow"), request.flag("public"), require_hybrid)
-    present(node.doors).open(door)
+    node.doors.open(door)
     allow = [address_of(pk) for pk in door.allow]
     return {"port": name, "number": un_le(port_of(name)), "allow": allow, "public": door.public, "require_hybrid": require_hybrid}
 
 
 def close_port(node: Node, request: Request) -> Fields:
-    present(node.doors).close(request.text("port"))
+    node.doors.close(request.text("port"))
     return OK
 
 
 def block(node: Node, request: Request) -> Fields:
-    present(node.doors).block(request.address())
+    node.doors.block(request.address())
     return OK
 
 
 def unblock(node: Node, request: Request) -> Fields:
-    present(node.doors).unblock(request.address())
+    node.doors.unblock(request.address())
     return OK
 
 
@@ -103,7 +103,7 @@ def revoke(node: Node, request: Request) -> Fields:
     expiry = node.longest_expiry()
     if expiry is None:
         raise Failed("no wall time")
-    present(node.services).rights.revoke(node.me.pk, raw, lambda: None)
+    node.services.rights.revoke(node.me.pk, raw, lambda: None)
     notice = ports.content_of(0, ports.REVOCATIONS, raw)
     for pk in sorted(providers):
         message = Message(pk, handle_of(pk), notice, NORMAL, expiry, False, policy=node.config.hybrid or ANY)

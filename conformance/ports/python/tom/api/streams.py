@@ -14,7 +14,7 @@ from ..services.provider import Service
 from ..services.rights import ALL_RIGHTS
 from ..services.stream import CALL, Stream
 from .access import LONGEST_GRANT
-from .request import OK, Failed, Fields, Later, Request, present
+from .request import OK, Failed, Fields, Later, Request
 
 if TYPE_CHECKING:
     from ..node import Node
@@ -34,7 +34,7 @@ def serve(node: Node, request: Request) -> Fields:
     name, owner = request.service()
     require(not request.flag("list"), "this node has no directory")
     door = Door(name, request.addresses("allow"), request.flag("public"))
-    provider = present(node.services).provider
+    provider = node.services.provider
     if provider.serves(service_of(name)):
         raise Failed("that is served here already")
     provider.serve(Service(door, owner or node.me.pk, request.flag("deferred")))
@@ -42,12 +42,12 @@ def serve(node: Node, request: Request) -> Fields:
 
 
 def unserve(node: Node, request: Request) -> Fields:
-    present(node.services).provider.unserve(_service_id(request))
+    node.services.provider.unserve(_service_id(request))
     return OK
 
 
 def accept(node: Node, request: Request) -> Later:
-    provider, id_ = present(node.services).provider, _service_id(request)
+    provider, id_ = node.services.provider, _service_id(request)
     require(provider.serves(id_), "no such service")
 
     def later() -> Fields | None:
@@ -73,7 +73,7 @@ def _begin(node: Node, request: Request, payload: bytes | None) -> Errand:
     until = node.now + request.number("deadline_ms", DEADLINE)
     repeatable = payload is None or request.flag("idempotent")
     errand = Errand(_service_id(request), providers, request.hex("grant", LONGEST_GRANT, ""), until, payload, repeatable)
-    present(node.services).caller.begin(errand)
+    node.services.caller.begin(errand)
     return errand
 
 
@@ -107,7 +107,7 @@ def connect(node: Node, request: Request) -> Later:
 
 
 def _stream(node: Node, request: Request) -> Stream:
-    stream = present(node.services).table.by_number.get(request.number("stream", most=2**64))
+    stream = node.services.table.by_number.get(request.number("stream", most=2**64))
     if stream is None or not stream.handed or stream.closed:
         raise Refused("no such stream")
     return stream

@@ -37,8 +37,6 @@ class Orders:
         self._company = company
         self._leaves: dict[int, Link] = {}
         self.results: dict[int, Results] = {}  # by sector (AUD-6)
-        self.passed = 0  # verdicts that have counted (MRT-10)
-        self.failed = 0
 
     def is_suspect(self, k: Link) -> bool:
         return any(leaf is k and self.results[sector].failed >= SUSPECT for sector, leaf in self._leaves.items())
@@ -79,10 +77,8 @@ class Orders:
             raise Drop(Reason.REACH_UNKNOWN)
         it.point = None
         if frame.passed:
-            self.passed += 1
             it.unpassed, it.failed, it.due = 0, 0, self._in_about(tuning.AUDIT_INTERVAL)
         else:
-            self.failed += 1
             it.failed += 1
             self._retry(it, 6 * EPOCH_MS)
         self._company.changed()

@@ -43,9 +43,9 @@ class Mail:
 
     @property
     def _keeping(self) -> Keeping | None:
-        """None at a node without letters."""
+        """None at a node without custody."""
         company = self._node.company
-        if not self._node.config.letters or company is None or company.absent is None:
+        if company is None or company.absent is None:
             return None
         return company.absent.keeping
 
@@ -133,7 +133,7 @@ class Mail:
         if not self._pairs.promises(pk):
             raise Refused("no promise")
         ends = letters.ends_of(offerer=pk, replier=node.me.pk)
-        reply, secret = letters.make_reply(offer, node.entropy.ephemeral(), self._own_prekey(), ends)
+        reply, secret = letters.make_reply(offer, node.entropy.secret(), self._own_prekey(), ends)
         is_needed = offer.no_key or self._pairs.get(pk).for_mail(node.now) is None
         key = self._pairs.add(pk, secret, offer.keeps, offer.reads_mark)
         self._post(pk, reply)

@@ -164,7 +164,7 @@ class Talks:
         keeps = self._hybrid.pairs.promises(talk.pk)
         ends = exchange.Ends(asker=node.me.pk, answerer=talk.pk)
         try:
-            ciphertext, secret = exchange.encapsulate(whole, node.entropy.ephemeral(), keeps, ends)
+            ciphertext, secret = exchange.encapsulate(whole, node.entropy.secret(), keeps, ends)
         except Refused:
             return False
         self._close_question(talk)

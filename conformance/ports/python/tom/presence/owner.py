@@ -128,7 +128,7 @@ class Owner:
 
     def _lacks_witness(self) -> bool:
         node = self._node
-        return node.config.merit and node.unix is not None and self._witnessed_day < node.unix // DAY
+        return node.unix is not None and self._witnessed_day < node.unix // DAY
 
     def _seek_witness(self) -> None:
         if self._lacks_witness():

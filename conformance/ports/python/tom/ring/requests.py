@@ -63,7 +63,7 @@ class Requests:
         if k is None and (company.members.position is None or isinstance(frame, Near)):
             k = next(filter(company.routes, self._node.routes.candidates(q)), None)
         if k is not None:
-            nonce = company.below(1 << 32) if isinstance(frame, (Near, Audit, Audited)) else self._node.entropy.find()
+            nonce = company.below(1 << 32) if isinstance(frame, (Near, Audit, Audited)) else self._node.entropy.nonce()
             self._forward(k, Route(nonce, hop, target, raw), then)
         return k
 

@@ -42,7 +42,6 @@ class Probe:
 
     due: int = 0
     sealed: handshake.Sealed | None = None  # in flight
-    began: int = 0  # when that one left
     sent: int | None = None  # until TAKEN
     pause: int = tuning.RELAY_PROBE_WAIT  # while no recipient is known
 
@@ -59,10 +58,8 @@ class Trust:
         return (k.pk in self._records and self._records[k.pk].suspect) or self._company.orders.is_suspect(k)
 
     def established(self) -> list[Link]:
-        """The neighbours that audits prefer (MRT-1, MRT-2). A node without merit prefers none."""
+        """The neighbours that audits prefer (MRT-1, MRT-2)."""
         company = self._company
-        if not self._node.config.merit:
-            return []
         members = [k for k in company.near() if company.view(k).position]
         return [k for k in members if not company.ledger.payer(k).probation and not self.is_suspect(k)]
 
@@ -99,7 +96,6 @@ class Trust:
             bond.probe.due = min(bond.probe.due, self._node.now + tuning.RELAY_PROBE_WAIT + self._company.jitter(MINUTE))
 
     def _lost(self, k: Link) -> None:
-        self._company.health.probe_ended(None)
         record = self._record(k.pk)
         record.lost += 1
         if record.lost >= FAILED:
@@ -119,8 +115,7 @@ class Trust:
             return
         payload = content.SealPayload(node.me.sign_bit, None, node.config.traits, bytes([content.PAD | content.ASKS_ACK]))
         to, expiry = company.any_of(keys), node.unix + node.config.skew + 60
-        probe.sealed = handshake.seal(node.me, to, node.entropy.ephemeral(), payload, expiry=expiry, class_=NORMAL)
-        probe.began = node.now
+        probe.sealed = handshake.seal(node.me, to, node.entropy.secret(), payload, expiry=expiry, class_=NORMAL, hedged=True)
         probe.sent, probe.due = node.now, node.now + max(tuning.RELAY_PROBE_WAIT, 4 * (k.round_trip or 0))
         node.put(k, ENVELOPES, link.EnvelopeFrame(probe.sealed.env.raw))
         company.silence.expect(k)
@@ -142,7 +137,6 @@ class Trust:
             if sealed is not None and sealed.env.ref == ref:
                 if not same_secret(secret, sealed.ack_secret):
                     raise Drop(Reason.BAD_PROOF)
-                self._company.health.probe_ended(self._node.now - bond.probe.began)
                 bond.probe = Probe(self._node.now + tuning.RELAY_PROBE_INTERVAL)
                 record = self._record(self._node.links[number].pk)
                 record.lost, record.passed, record.suspect, record.has_failed = 0, True, False, False

@@ -14,7 +14,6 @@ if TYPE_CHECKING:
     from ..node import Node
 
 LIFE = 120  # seconds, after which its stream is given up anyway (STR-16)
-WITHOUT_WINDOW = 16  # frames in flight, at a node that keeps none
 
 
 class Post:
@@ -31,15 +30,13 @@ class Post:
         node = self._node
         if not self._has_room(pk, node.config.room("outbox") // 4):
             return False
-        if node.flow is None:
-            return sum(it.is_live for it in node.outbox.to_peer(pk)) < WITHOUT_WINDOW
         queue = node.flow.queue(pk, is_live=True)
         return sum(it.blocks for it in queue.messages) < queue.window.size
 
     def send(self, pk: bytes, frame: streams.Frame, quiet: bool = False, in_session: bool = True) -> Message | None:
         """None without room (STR-2)."""
         node = self._node
-        if node.unix is None or node.doors is None or not self._has_room(pk, node.config.room("outbox") // 2):
+        if node.unix is None or not self._has_room(pk, node.config.room("outbox") // 2):
             return None
         flags = ports.LIVE | ports.QUIET * quiet | ports.SESSION * in_session
         body = ports.content_of(flags, ports.STREAMS, streams.encode(frame))

@@ -1,4 +1,4 @@
-"""What random networks beside the reference found open, and the book decided since."""
+"""Rare orders of events: waiting messages, late receipts and double links."""
 
 from __future__ import annotations
 
