@@ -51,6 +51,7 @@ class Fault(Edit):
     name: str
     rule: str
     noticed: str
+    case: str = ""
 
 
 def load_faults(only: list[str]) -> list[Fault]:

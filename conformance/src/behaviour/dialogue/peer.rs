@@ -67,6 +67,8 @@ pub(super) struct ScriptedPeer {
     pub(super) link: u32,
     /// The longest envelope that it takes in a session.
     pub(super) max_envelope: u16,
+    /// The receiving window that it announces.
+    pub(super) window: u16,
     pub(super) proves: fn(&Heard) -> bool,
     /// Whether its RESPs reach the node.
     pub(super) responds: bool,
@@ -99,6 +101,7 @@ impl ScriptedPeer {
             forwards: features != 0,
             link: 0,
             max_envelope: u16::MAX,
+            window: 1_024,
             proves: |heard| !heard.is_question(),
             responds: true,
             answers_pings: true,
@@ -175,7 +178,7 @@ impl ScriptedPeer {
     }
 
     fn session_terms(&self) -> Value {
-        json!({ "persists": true, "window": 1_024, "maxEnvelope": self.max_envelope })
+        json!({ "persists": true, "window": self.window, "maxEnvelope": self.max_envelope })
     }
 
     fn add_session(&mut self, session: Session, terms: &Value, key: Option<Value>) {

@@ -3,22 +3,25 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
+use super::peer::Heard;
 use super::receiving::{is_taken, with_orig};
 use super::relays::RELAYS;
 use super::sending::send_unproven;
 use super::tables::confirm_all;
-use super::{ANN, BEN, Dialogue, MOMENT, bytes};
-use crate::behaviour::{Case, MINUTE, SECOND, check, require};
+use super::{ANN, BEN, Dialogue, MOMENT, ROUND_TRIP, bytes};
+use crate::behaviour::{Case, MINUTE, SECOND, check, check_always, require};
 use crate::craft::*;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "receipts", "sensor client member";
     two_envelopes_are_proven_over_their_own_links: "DLV-21 DLV-26",
     answers_get_no_taken: "LNK-17 LNK-18",
     forged_seal_is_not_remembered: "LNK-17 SES-10",
+    one_ack_proves_several_messages: "DLV-5 ENV-21",
 };
 
 pub(super) const SENDER_CASES: &[Case<Dialogue>] = cases! { "receipts", "sensor member";
     taken_of_another_neighbour_delays_no_retry: "DLV-9 LNK-21",
+    taken_counts_for_each_copy: "DLV-8 DLV-9",
 };
 
 fn two_envelopes_are_proven_over_their_own_links(d: &mut Dialogue) -> Result<()> {
@@ -71,6 +74,32 @@ fn forged_seal_is_not_remembered(d: &mut Dialogue) -> Result<()> {
     check("LNK-17", is_taken(d, &sound, 0)?, "TAKEN for the true one")
 }
 
+fn one_ack_proves_several_messages(d: &mut Dialogue) -> Result<()> {
+    d.start_behind_relays()?;
+    let (first_id, Heard { sealed: first, .. }) = send_unproven(d, ANN, b"first")?;
+    let (second_id, Heard { sealed: second, .. }) = send_unproven(d, ANN, b"second")?;
+    let pairs = cat![
+        [2],
+        first.reference,
+        first.secret,
+        second.reference,
+        second.secret
+    ];
+    d.give(ANN, &answer(ACK, second.expiry, &pairs))?;
+    check(
+        "ENV-21",
+        d.node.has_proof(&first_id) && d.node.has_proof(&second_id),
+        "both pairs of an ACK to count",
+    )?;
+    d.messages(ANN);
+    d.wait(5 * MINUTE)?;
+    check(
+        "DLV-5",
+        d.messages(ANN).is_empty(),
+        "no copy of a proven message",
+    )
+}
+
 /// Waits for Ann's next copy. Returns its `ref`, and how long it took.
 fn next_copy(d: &mut Dialogue) -> Result<(Vec<u8>, u64)> {
     let start = d.node.now;
@@ -95,4 +124,29 @@ fn taken_of_another_neighbour_delays_no_retry(d: &mut Dialogue) -> Result<()> {
         !d.messages(ANN).is_empty(),
         "a retry after twice the last wait, although another neighbour has sent TAKEN",
     )
+}
+
+fn taken_counts_for_each_copy(d: &mut Dialogue) -> Result<()> {
+    const SHORTEST_PROOF_WAIT: u64 = 500;
+    d.start(json!({}))?;
+    d.peers[ANN].responds = false;
+    d.peers[ANN].proves = |_| false;
+    d.submit(ANN, b"taken", Value::Null)?;
+    let first = require("CNT-7", d.messages(ANN).pop(), "the message to arrive")?;
+    let taken = frame(TAKEN, &cat![[1], first.sealed.reference]);
+    for retries in 0..4 {
+        d.datagram(ANN, &taken)?;
+        let (start, shortest) = (d.node.now, SHORTEST_PROOF_WAIT << retries);
+        // In short steps, so that the next TAKEN comes within any taken wait.
+        while d.messages(ANN).is_empty() {
+            check("DLV-8", d.node.now < start + 2 * MINUTE, "a retry")?;
+            d.wait(ROUND_TRIP)?;
+        }
+        check_always(
+            "DLV-8",
+            d.node.now - start >= shortest,
+            &format!("at least {shortest} ms from the TAKEN for attempt {retries} to the next"),
+        )?;
+    }
+    Ok(())
 }

@@ -63,7 +63,7 @@ fn has_no_proofs(d: &Dialogue) -> bool {
 }
 
 /// Gives the node the next attempt of an envelope. Returns whether that is proven.
-fn is_proven_again(d: &mut Dialogue, peer: usize, sealed: &Sealed) -> Result<bool> {
+pub(super) fn is_proven_again(d: &mut Dialogue, peer: usize, sealed: &Sealed) -> Result<bool> {
     forget_proofs(d);
     d.node.note(&format!("peer {peer} repeats an envelope"));
     d.give(peer, &attempt(&sealed.bytes, 1))?;

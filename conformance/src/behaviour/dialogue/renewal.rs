@@ -7,13 +7,16 @@ use super::open::{add_client, start};
 use super::peer::Heard;
 use super::sending::send_unproven;
 use super::{ANN, BEN, BYTES, Dialogue, PAD};
-use crate::behaviour::{Case, DAY, MINUTE, SECOND, check, require};
+use crate::behaviour::{Case, DAY, MINUTE, SECOND, check, check_always, require};
 use crate::craft::*;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "renewal", "sensor member";
     session_sends_for_a_day: "SES-27",
     no_key_moves_a_message_to_a_new_session: "SES-32 HRD-8",
-    every_request_offers_a_sid: "DLV-35 DLV-36",
+    refused_session_does_not_count_as_crossed: "SES-46",
+    second_one_is_not_put_off: "HRD-10 SES-44",
+    every_request_offers_a_sid: "DLV-35 DLV-36 SES-39",
+    late_proof_leaves_the_window_open: "SES-5 SES-21 SES-45",
 };
 
 pub(super) const MEMBER_CASES: &[Case<Dialogue>] = cases! { "renewal", "member";
@@ -24,6 +27,8 @@ pub(super) const MEMBER_CASES: &[Case<Dialogue>] = cases! { "renewal", "member";
 
 /// Twice the bound of the session request interval, and more than a pending handshake stays.
 const TWO_REQUESTS: u64 = 4 * MINUTE + 10 * SECOND;
+/// The payload of `send_in_session`.
+const IN_SESSION: &[u8] = b"in a session";
 
 /// Removes and returns the empty PADs that Ann has got in a SEAL.
 fn requests(d: &mut Dialogue) -> Vec<Heard> {
@@ -36,7 +41,7 @@ fn requests(d: &mut Dialogue) -> Vec<Heard> {
 fn send_in_session(d: &mut Dialogue) -> Result<Heard> {
     d.shake_hands(ANN)?;
     d.peers[ANN].proves = |heard| heard.what != BYTES;
-    d.send(ANN, b"in a session")?;
+    d.send(ANN, IN_SESSION)?;
     let has_arrived = |d: &Dialogue| d.peers[ANN].heard.iter().any(|it| it.what == BYTES);
     d.wait_for(0, 30 * SECOND, has_arrived)?;
     let heard = require("CNT-7", d.messages(ANN).pop(), "the message to arrive")?;
@@ -59,6 +64,11 @@ fn session_sends_for_a_day(d: &mut Dialogue) -> Result<()> {
 
 fn no_key_moves_a_message_to_a_new_session(d: &mut Dialogue) -> Result<()> {
     d.start_behind_relays()?;
+    renew(d).map(drop)
+}
+
+/// Ann starts a session, and refuses a message in it. Returns its newest copy, which is in the next session.
+fn renew(d: &mut Dialogue) -> Result<Heard> {
     let refused = send_in_session(d)?;
     d.refuse(ANN, &refused, NO_KEY)?;
     d.wait(10 * SECOND)?;
@@ -68,11 +78,63 @@ fn no_key_moves_a_message_to_a_new_session(d: &mut Dialogue) -> Result<()> {
         "a session request after NO_KEY",
     )?;
     let is_moved = |it: &Heard| it.in_session() && it.head["sid"] != refused.head["sid"];
-    let again = d.messages(ANN).into_iter().find(is_moved);
-    check(
+    let again = d.messages(ANN).into_iter().rfind(is_moved);
+    require(
         "HRD-8",
-        again.is_some_and(|it| it.id() == refused.id()),
+        again.filter(|it| it.id() == refused.id()),
         "the message in the new session, under its id",
+    )
+}
+
+fn refused_session_does_not_count_as_crossed(d: &mut Dialogue) -> Result<()> {
+    d.start_behind_relays()?;
+    // Of two crossed sessions, Ann's would then win.
+    while d.peers[ANN].identity.pk > d.node.identity.pk {
+        d.peers[ANN].identity = d.node.rng.peer()?;
+    }
+    renew(d).map(drop)
+}
+
+/// The renewal pause may outlast the second NO_KEY. The node then drops it, and so never asks because of it.
+fn second_one_is_not_put_off(d: &mut Dialogue) -> Result<()> {
+    d.start_behind_relays()?;
+    let moved = renew(d)?;
+    d.wait(5 * SECOND)?;
+    d.refuse(ANN, &moved, NO_KEY)?;
+    d.wait(5 * SECOND)?;
+    if !requests(d).is_empty() {
+        return Ok(());
+    }
+    d.wait(TWO_REQUESTS)?;
+    check_always(
+        "HRD-10",
+        requests(d).is_empty(),
+        "a session request at once, if the second NO_KEY starts a renewal",
+    )
+}
+
+fn late_proof_leaves_the_window_open(d: &mut Dialogue) -> Result<()> {
+    const WINDOW: u16 = 128;
+    d.start_behind_relays()?;
+    d.peers[ANN].window = WINDOW;
+    let late = send_in_session(d)?;
+    d.peers[ANN].proves = |heard| heard.body != IN_SESSION;
+    for number in 0..=WINDOW {
+        expect_in_session(d, &number.to_le_bytes())?;
+    }
+    d.give(ANN, &late.sealed.ack())?;
+    expect_in_session(d, b"after the late proof")
+}
+
+/// Sends Ann a message, which has to come as a DATA and be proven.
+fn expect_in_session(d: &mut Dialogue, payload: &[u8]) -> Result<()> {
+    let id = d.send(ANN, payload)?;
+    d.wait_for(0, 30 * SECOND, |d| d.node.has_proof(&id))?;
+    let heard = d.messages(ANN).into_iter().find(|it| it.body == payload);
+    check(
+        "SES-21",
+        heard.is_some_and(|it| it.in_session()) && d.node.has_proof(&id),
+        "a message in the session, whose window has room",
     )
 }
 

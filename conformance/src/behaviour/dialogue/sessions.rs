@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 
+use super::receiving::is_proven_again;
 use super::relays::RELAYS;
 use super::tables::{arrives, data_at, new_data};
 use super::{ANN, ASKS, Dialogue, PAD, bytes};
@@ -9,11 +10,12 @@ use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check, check_always, require}
 use crate::craft::*;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "sessions", "sensor client member";
-    resp_is_repeated_until_the_first_data: "SES-14 SES-41",
+    resp_is_repeated_until_the_first_data: "DLV-14 SES-14 SES-41",
     one_offer_a_minute_is_accepted: "SES-40",
     request_is_always_answered: "HRD-11",
     one_lasts_a_day_and_not_three: "SES-28 SES-31",
     gap_stays_open_for_an_hour_and_not_two_days: "SES-25 SES-36",
+    copy_is_proven_after_its_epoch_is_filled: "DLV-39 SES-23",
     counter_skips_sixteen_epochs_and_wraps: "SES-22 SES-23",
 };
 
@@ -48,6 +50,12 @@ fn resp_is_repeated_until_the_first_data(d: &mut Dialogue) -> Result<()> {
         "SES-41",
         second == Some(first),
         "the same RESP for a copy, also after a forged DATA",
+    )?;
+    let sent = d.answers_to(RELAYS[1], &ping(1))?;
+    check(
+        "DLV-14",
+        sent.iter().all(|it| it.envelope(RESP).is_none()),
+        "no RESP without a copy of its SEAL",
     )?;
     check("SES-14", arrives(d, &data)?, "a proof of the first DATA")?;
     let third = resp_to(d, RELAYS[0], &attempt(&seal.bytes, 2))?;
@@ -132,6 +140,26 @@ fn gap_stays_open_for_an_hour_and_not_two_days(d: &mut Dialogue) -> Result<()> {
         "SES-25",
         is_refused(d, &too_late)?,
         "NO_KEY in that epoch after 24 h",
+    )
+}
+
+fn copy_is_proven_after_its_epoch_is_filled(d: &mut Dialogue) -> Result<()> {
+    d.start_behind_relays()?;
+    d.shake_hands(ANN)?;
+    let late = new_data(d, ANN)?;
+    for _ in 0..EPOCH {
+        let data = new_data(d, ANN)?;
+        d.give(ANN, &data.bytes)?;
+    }
+    check(
+        "SES-25",
+        arrives(d, &late)?,
+        "the message in an epoch's last gap to arrive",
+    )?;
+    check(
+        "SES-23",
+        is_proven_again(d, ANN, &late)?,
+        "an ACK for a copy from that complete epoch",
     )
 }
 

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use serde_json::{Value, json};
 
+use super::receiving::is_taken;
 use super::relays::{RELAYS, Sent};
 use super::{ANN, ASKS, BEN, BYTES, Dialogue, ORIG, PAD, bytes, pad};
 use crate::behaviour::{Case, DAY, MINUTE, OrNote, SECOND, check, check_always, check_tuning};
@@ -14,6 +15,7 @@ use crate::profile::Profile;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "tables", "sensor client member";
     full_inbox_proves_nothing: "DLV-15 FLW-2 RTE-41 SES-26",
+    full_inbox_takes_a_copy: "LNK-17 SES-26",
     unproven_messages_wait_their_turn: "DLV-1 FLW-2 MEM-2",
     sessions_of_one_sender_leave_room: "MEM-2 SES-29",
     epochs_with_gaps_stop_no_session: "MEM-2 SES-23 SES-25",
@@ -231,6 +233,18 @@ fn full_inbox_proves_nothing(d: &mut Dialogue) -> Result<()> {
     Ok(())
 }
 
+fn full_inbox_takes_a_copy(d: &mut Dialogue) -> Result<()> {
+    start_unconfirmed(d)?;
+    let first = new_data(d, ANN)?;
+    d.give(ANN, &first.bytes)?;
+    fill(d, LARGEST_INBOX, |d| new_data(d, ANN))?;
+    check(
+        "SES-26",
+        is_taken(d, &first, 1)? && d.nack_for(&first).is_none(),
+        "TAKEN and no FULL for a copy, which needs no room",
+    )
+}
+
 fn inbox_has_room_again(d: &mut Dialogue) -> Result<()> {
     start_unconfirmed(d)?;
     fill(d, LARGEST_INBOX, |d| new_data(d, ANN))?;
@@ -265,7 +279,7 @@ fn seals_are_kept_until_they_expire(d: &mut Dialogue) -> Result<()> {
     let oldest = seal_of(d, &ann, &UNKNOWN_CONTENT)?;
     d.give(ANN, &oldest.bytes)?;
     let remembers_oldest = |d: &mut Dialogue| {
-        let is_known = super::receiving::is_taken(d, &oldest, 1)?;
+        let is_known = is_taken(d, &oldest, 1)?;
         check(
             "SES-7",
             is_known,
