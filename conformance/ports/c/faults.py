@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Plants each fault of faults.toml in a copy of the C leaf, and reports whether COMMAND catches it.
 
-In COMMAND, {port} stands for the conformance port's binary. COMMAND exits with 0 if that passes, and with 1 if not.
+In COMMAND, {port} stands for the conformance port's binary, and {case} for the case that catches the fault.
+COMMAND exits with 0 if the port passes, and with 1 if not.
 This program exits with 0 if every fault was caught, with 1 if one was missed, and with 2 on an error.
 CC and CFLAGS are taken from the environment.
 """
@@ -51,7 +52,7 @@ class Fault(Edit):
     name: str
     rule: str
     noticed: str
-    case: str = ""
+    case: str
 
 
 def load_faults(only: list[str]) -> list[Fault]:
@@ -130,15 +131,17 @@ class Build:
 
 def count_missed(faults: list[Fault], template: list[str], build: Build) -> int:
     """Runs the command on the unchanged port and then on each fault, and prints a line for each fault."""
-    command = [word.replace("{port}", str(build.port)) for word in template]
+    words = [word.replace("{port}", str(build.port)) for word in template]
+    commands = {fault: tuple(word.replace("{case}", fault.case) for word in words) for fault in faults}
     build.unchanged()
-    result = run(command)
-    if result.returncode != PASSED:
-        raise Error(f"the unchanged port: the command exited with {result.returncode}\n{result.stdout}")
+    for command in dict.fromkeys(commands.values()):
+        result = run(list(command))
+        if result.returncode != PASSED:
+            raise Error(f"the unchanged port: {shlex.join(command)} exited with {result.returncode}\n{result.stdout}")
     missed = 0
     for fault in faults:
         build.with_edits(fault.name, [fault])
-        result = run(command)
+        result = run(list(commands[fault]))
         if result.returncode == FAILED:
             print(f"caught {fault.name} ({fault.rule})", flush=True)
         elif result.returncode == PASSED:

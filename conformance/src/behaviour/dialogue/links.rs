@@ -1,4 +1,4 @@
-//! How a link begins, and which of two links stays. Spec: link; routing, "Introduction".
+//! How a link begins, what it must carry, and which of two links stays. Spec: link; routing, "Introduction".
 
 use anyhow::Result;
 use serde_json::json;
@@ -14,6 +14,11 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "links", "sensor member";
     other_version_ends_the_datagram: "LNK-10",
     lower_key_keeps_its_link: "RTE-29",
     newer_link_of_one_dialler_stays: "RTE-29",
+};
+
+pub(super) const CLIENT_CASES: &[Case<Dialogue>] = cases! { "links", "sensor client member";
+    longest_envelope_arrives_with_a_full_trace: "LNK-6 LNK-11",
+    nonce_of_each_length_comes_back: "LNK-7 LNK-29",
 };
 
 fn neighbour_learns_its_address(d: &mut Dialogue) -> Result<()> {
@@ -45,6 +50,49 @@ fn other_version_ends_the_datagram(d: &mut Dialogue) -> Result<()> {
     d.give(ANN, &data.bytes)?;
     let is_delivered = d.node.has_delivered(b"behind");
     check("LNK-10", is_delivered, "that DATA to count on another link")
+}
+
+fn longest_envelope_arrives_with_a_full_trace(d: &mut Dialogue) -> Result<()> {
+    const LONGEST: u16 = 1_200;
+    const TRACE_TAG: u8 = 1;
+    const EIGHT_ENTRIES: u8 = 48;
+    const PATH_AT: usize = 2;
+    d.start_behind_relays()?;
+    let (ephemeral, expiry) = (d.node.rng.hex(32), d.node.unix() + 3_600);
+    let seal = |payload: &[u8]| {
+        let ann = &d.peers[ANN].identity;
+        let ask = ann.seal(&d.node.identity, &ephemeral, expiry, &bytes(payload));
+        Sealed::make("seal", with(ask, json!({ "trace": true })))
+    };
+    let payload = vec![7; usize::from(LONGEST) - seal(b"")?.bytes.len()];
+    let after_eight_hops = patched(&seal(&payload)?.bytes, PATH_AT, &[0]);
+    let entries = d.node.rng.bytes(EIGHT_ENTRIES.into());
+    let trace = cat![[TRACE_TAG, EIGHT_ENTRIES], entries];
+    let body = cat![LONGEST.to_le_bytes(), after_eight_hops, trace];
+    d.datagram(RELAYS[0], &frame(ENVELOPE, &body))?;
+    d.wait(SECOND)?;
+    check(
+        "LNK-6",
+        d.node.has_delivered(&payload),
+        "the delivery of an envelope of 1,200 B in a frame of 1,255 B",
+    )
+}
+
+fn nonce_of_each_length_comes_back(d: &mut Dialogue) -> Result<()> {
+    d.start_behind_relays()?;
+    let limits = [7, 14, 21, 28].map(|bits| [(1 << bits) - 1, 1 << bits]);
+    for nonce in limits.into_iter().flatten().chain([u32::MAX]) {
+        d.datagram(RELAYS[0], &frame(PING, &cat![varint(nonce), [0]]))?;
+        // A node answers only 8 PINGs a minute.
+        d.wait(10 * SECOND)?;
+        check(
+            "LNK-7",
+            d.bodies(RELAYS[0], PING)
+                .contains(&cat![varint(nonce), [1]]),
+            &format!("an answer to PING with the nonce {nonce}"),
+        )?;
+    }
+    Ok(())
 }
 
 /// A new identity, whose key is below or above the node's.

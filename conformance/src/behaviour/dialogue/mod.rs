@@ -31,6 +31,7 @@ mod receiving;
 mod relays;
 mod renewal;
 mod retries;
+mod routes;
 mod search;
 mod sending;
 mod sessions;
@@ -100,6 +101,7 @@ impl Setting for Dialogue {
         neighbours::LEAF_CASES,
         neighbours::OPEN_CASES,
         links::CASES,
+        links::CLIENT_CASES,
         member::CASES,
         forwarding::CASES,
         gossip::CASES,
@@ -133,6 +135,8 @@ impl Setting for Dialogue {
         introduction::CASES,
         retries::CASES,
         retries::CLIENT_CASES,
+        routes::CASES,
+        routes::CLIENT_CASES,
         search::CASES,
         homes::CASES,
         peer_record::CASES,

@@ -54,6 +54,8 @@ pub(super) struct Relays {
     pub(super) copies: Vec<Vec<u8>>,
     /// Whether they leave ASK and NEED to the case.
     pub(super) ignore_needs: bool,
+    /// Whether they leave REACH? to the case.
+    pub(super) ignore_probes: bool,
     sent: Vec<Sent>,
     /// Whether they leave NEAR to the case, and do not say that they are members.
     hide_the_ring: bool,
@@ -137,6 +139,13 @@ impl Dialogue {
         Ok(())
     }
 
+    /// Ann or Ben gets a link to the node, and does not forward.
+    pub(super) fn link_directly(&mut self, peer: usize, ip: &str) -> Result<()> {
+        ip.clone_into(&mut self.peers[peer].ip);
+        self.peers[peer].forwards = false;
+        self.link(peer)
+    }
+
     /// Removes and returns the frames that the node has sent over any link.
     pub(super) fn take_sent(&mut self) -> Vec<Sent> {
         let relays = self.relays.iter_mut();
@@ -166,6 +175,7 @@ impl Dialogue {
     pub(super) fn relay(&mut self, relay: usize, datagram: &[u8]) -> Result<()> {
         let shows_ring = self.relays.as_ref().is_some_and(|it| !it.hide_the_ring);
         let ignores_needs = self.relays.as_ref().is_some_and(|it| it.ignore_needs);
+        let answers_probes = self.relays.as_ref().is_some_and(|it| !it.ignore_probes);
         for (ftype, body) in split_frames(datagram) {
             if let Some(relays) = &mut self.relays {
                 relays.sent.push(Sent {
@@ -179,7 +189,9 @@ impl Dialogue {
             let answer = match (ftype, envelope, body) {
                 (NEIGHBOUR, _, [ASK | NEED]) if ignores_needs => Vec::new(),
                 (ENVELOPE, Some(envelope), _) => self.carry(relay, &envelope)?,
-                (REACH_ASK, _, [question @ .., _]) => frame(REACH_ANSWER, &cat![question, [1]]),
+                (REACH_ASK, _, [question @ .., _]) if answers_probes => {
+                    frame(REACH_ANSWER, &cat![question, [1]])
+                }
                 (NEIGHBOUR, _, [ASK | NEED]) if !shows_ring => frame(NEIGHBOUR, &[YES]),
                 (NEIGHBOUR, _, [ASK | NEED]) => {
                     cat![

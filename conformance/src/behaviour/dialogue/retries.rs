@@ -28,7 +28,7 @@ pub(super) const CLIENT_CASES: &[Case<Dialogue>] = cases! { "retries", "client";
 };
 
 /// The SEALs for a peer among these frames.
-fn copies<'a>(d: &Dialogue, peer: usize, sent: &'a [Sent]) -> Vec<&'a Sent> {
+pub(super) fn copies<'a>(d: &Dialogue, peer: usize, sent: &'a [Sent]) -> Vec<&'a Sent> {
     let handle = &d.peers[peer].identity.handle;
     let is_for_peer = |seal: Vec<u8>| seal.get(DST) == Some(handle);
     Vec::from_iter(
@@ -38,7 +38,7 @@ fn copies<'a>(d: &Dialogue, peer: usize, sent: &'a [Sent]) -> Vec<&'a Sent> {
 }
 
 /// Sends Ann a message, which gets neither a session nor a proof.
-fn send_unanswered(d: &mut Dialogue, options: Value) -> Result<Value> {
+pub(super) fn send_unanswered(d: &mut Dialogue, options: Value) -> Result<Value> {
     d.peers[ANN].proves = |_| false;
     d.peers[ANN].responds = false;
     d.take_sent();
