@@ -189,7 +189,8 @@ impl Process {
             .as_object()
             .map(|fields| Vec::from_iter(fields.keys()));
         Some(format!(
-            "the fields {:?} do not make exactly one kind of reply; that to a step needs `verdict` and `out`",
+            "the fields {:?} do not make exactly one kind of reply; that to a step needs `verdict` and `out`, \
+             and that to `hello` needs `name`, `version`, `language`, `spec` and `profiles`",
             fields.unwrap_or_default()
         ))
     }

@@ -54,7 +54,7 @@ fn the_reference_is_green_only_in_a_whole_run_and_its_results_can_be_drawn() {
 fn a_list_of_known_failures_that_is_wrong_fails_the_run() {
     let directory = tempfile::tempdir().unwrap();
     let known = directory.path().join("known.txt");
-    std::fs::write(&known, "stream:1 # does not fail at all\n").unwrap();
+    std::fs::write(&known, "stream:1 # does not fail at all\nstraem:2\n").unwrap();
     let known = known.display().to_string();
     let ran = suite(&[
         "run",
@@ -67,6 +67,8 @@ fn a_list_of_known_failures_that_is_wrong_fails_the_run() {
     let told = String::from_utf8_lossy(&ran.stdout).into_owned();
     assert_eq!(ran.status.code(), Some(1), "{told}");
     assert!(told.contains("XPASS stream:1"), "{told}");
+    let remarks = String::from_utf8_lossy(&ran.stderr);
+    assert!(remarks.contains("named straem:2"), "{remarks}");
 }
 
 #[test]

@@ -321,14 +321,15 @@ fn missing_vectors_make_a_run_incomplete() {
 
 #[test]
 fn a_run_that_does_not_finish_leaves_no_earlier_verdict() {
-    for (port, flag, code) in [
-        ("true", "--seed=0", 3),
-        (&reference(), "--known=nowhere", 2),
+    for (port, profile, flag, code) in [
+        ("true", "sensor", "--seed=0", 3),
+        (&reference(), "sensor", "--known=nowhere", 2),
+        (&reference(), "senser", "--seed=0", 2),
     ] {
         let earlier = Run::new(&reference(), "sensor", &["--only=keys:1"]);
         let count_files = |run: &Run| run.folder.path().read_dir().unwrap().count();
         assert_eq!(count_files(&earlier), 5);
-        let later = Run::in_folder(earlier.folder, port, "sensor", &[flag]);
+        let later = Run::in_folder(earlier.folder, port, profile, &[flag]);
         assert_eq!(later.code, Some(code));
         assert_eq!(count_files(&later), 0);
     }

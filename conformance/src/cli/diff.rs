@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 
 use crate::files;
 use crate::judge::Status;
@@ -20,6 +20,11 @@ pub(super) struct Args {
 }
 
 fn read(path: &Path) -> Result<Results> {
+    ensure!(
+        !path.is_dir(),
+        "{} is a folder; name a results.json",
+        path.display()
+    );
     let text = files::read(path)?;
     serde_json::from_str(&text).with_context(|| path.display().to_string())
 }
@@ -30,6 +35,8 @@ fn cases(results: &Results) -> impl Iterator<Item = &Outcome> {
 
 pub(super) fn run(args: &Args) -> Result<u8> {
     let (old, new) = (read(&args.old)?, read(&args.new)?);
+    let (was, now) = (&old.profile, &new.profile);
+    ensure!(was == now, "these are results of {was} and of {now}");
     let mut before = BTreeMap::from_iter(cases(&old).map(|it| (&it.case, it.status)));
     let mut worse = false;
     for case in cases(&new) {

@@ -80,6 +80,7 @@ fn known(path: Option<&Path>) -> Result<BTreeSet<String>> {
 
 pub(super) fn run(args: &Args) -> Result<u8> {
     if let Some(out) = &args.out {
+        ensure!(!out.is_file(), "--out: {} is a file", out.display());
         remove_reports(out)?;
         for profile in Profile::ALL {
             remove_reports(&out.join(profile.name()))?;
@@ -103,6 +104,7 @@ fn run_profiles(args: &Args) -> Result<bool> {
     let loaded = args.sources.load()?;
     let mut all_succeed = true;
     let mut any_matches = false;
+    let mut unmatched = known.clone();
     for &profile in &profiles {
         let plan = Plan {
             port: &args.port,
@@ -128,11 +130,15 @@ fn run_profiles(args: &Args) -> Result<bool> {
         }
         all_succeed &= succeeds(args, &results);
         any_matches |= has_match;
+        unmatched.retain(|name| !has_case(&results, name));
         if args.fail_fast && !results.is_green() {
             break;
         }
     }
     ensure!(any_matches, "--only matches no case, so nothing was tested");
+    for name in unmatched {
+        remark!("--known: no case of this run is named {name}");
+    }
     Ok(all_succeed)
 }
 

@@ -70,7 +70,7 @@ struct Watched {
 }
 
 /// Runs each profile, and returns whether nothing failed. A save may have changed what the port claims.
-fn run_profiles(args: &Args, watched: &mut Watched) -> Result<bool, Fault> {
+fn run_profiles(args: &Args, watched: &mut Watched) -> Result<bool> {
     let mut all_pass = true;
     for profile in args.profile.asked_of(&args.port, PATIENCE)? {
         let failed = run_profile(args, profile, watched)?;
@@ -150,8 +150,8 @@ pub(super) fn run(args: &Args) -> Result<u8> {
         passes = match run_profiles(args, &mut watched) {
             Ok(passes) => passes,
             // The next save may mend the port.
-            Err(fault) => {
-                say!("{}: {fault}", args.port);
+            Err(error) => {
+                say!("{}: {}", args.port, error.downcast::<Fault>()?);
                 false
             }
         };
