@@ -408,11 +408,11 @@ impl From<TraceEntry> for Relay {
 }
 
 impl Path {
-    /// That of a message of which nothing else is remembered.
-    pub(crate) fn of_end(id: Id, end: tom_core::api::MessageState) -> Self {
+    /// That of a message of which no attempt is known.
+    pub(crate) fn of_state(id: Id, state: tom_core::api::MessageState) -> Self {
         Self {
             id,
-            state: end.into(),
+            state: state.into(),
             age_ms: 0,
             sends: 0,
             in_session: false,

@@ -186,7 +186,7 @@ impl Id {
     /// # Errors
     /// The request has given the id's second half in place of the first.
     #[doc(hidden)]
-    pub fn received_from(self, from: PublicKey) -> Result<DeliveryId, RequestError> {
+    pub fn of_sender(self, from: PublicKey) -> Result<DeliveryId, RequestError> {
         let (sender, reference) = (from.handle(), self.reference());
         // A sender may choose its handle as a reference. The whole id must then work, or it could stop a listener.
         if reference.0 == sender.0 && self.0.sender != sender {

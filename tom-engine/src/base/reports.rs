@@ -22,7 +22,7 @@ impl<K: Keys> Base<K> {
         self.path_in_core(reference).or_else(|| {
             let end = self.outputs.resumed.end_of(reference)?;
             let id = self.outputs.public_id(reference);
-            Some(reply::Path::of_end(id.into(), end))
+            Some(reply::Path::of_state(id.into(), end))
         })
     }
 

@@ -129,7 +129,7 @@ impl<K: Keys> Engine<K> {
             }
             Request::Read(request) => {
                 let from = request.from.0;
-                let id = request.id.received_from(from)?;
+                let id = request.id.of_sender(from)?;
                 messenger.command(Command::Read { from, id })?;
                 Handled::OK
             }
@@ -140,10 +140,14 @@ impl<K: Keys> Engine<K> {
                 &messenger.rendezvous,
             ))),
             Request::Recall(request) => {
-                messenger.recall(request.id.reference())?;
+                let id = request.id.of_sender(messenger.base.address())?;
+                messenger.recall(id.reference)?;
                 Handled::OK
             }
-            Request::Path(request) => Now(Reply::Path(messenger.base.path(request.id.reference()))),
+            Request::Path(request) => {
+                let id = request.id.of_sender(messenger.base.address())?;
+                Now(Reply::Path(messenger.path(id.reference)))
+            }
             Request::Encryption(request) => Now(Reply::Encryption(
                 messenger.base.encryption(&request.address.0),
             )),

@@ -1,6 +1,6 @@
 //! The application's requests that give the core a command, and that a part has to prepare or follow up.
 
-use tom_core::api::Command;
+use tom_core::api::{Command, MessageState};
 use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::wire::Reference;
@@ -8,7 +8,7 @@ use tom_core::wire::Reference;
 use super::Messenger;
 use super::anchors::{Reader, parse_state};
 use super::deposit::youngest_unkept;
-use crate::api::{Reply, RequestError, RequestId, request};
+use crate::api::{Reply, RequestError, RequestId, reply, request};
 
 impl<K: Keys> Messenger<K> {
     pub(crate) fn recall(&mut self, reference: Reference) -> Result<(), Refusal> {
@@ -21,6 +21,19 @@ impl<K: Keys> Messenger<K> {
         let id = id.ok_or(Refusal::Misuse(Misuse::UnknownId))?;
         self.command(Command::Recall(id))?;
         Ok(())
+    }
+
+    pub(crate) fn path(&mut self, reference: Reference) -> Option<reply::Path> {
+        self.base.path(reference).or_else(|| {
+            let age = self
+                .spool
+                .get()?
+                .age_of_outgoing(self.base.now, reference)?;
+            let id = self.base.outputs.public_id(reference);
+            let mut path = reply::Path::of_state(id.into(), MessageState::Pending);
+            path.age_ms = age.as_millis();
+            Some(path)
+        })
     }
 
     /// Returns false if this node cannot reach any holder. Spec CUS-19.

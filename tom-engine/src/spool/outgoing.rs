@@ -282,6 +282,13 @@ impl Spool {
         true
     }
 
+    /// The age of a message that waits here.
+    pub(crate) fn age_of_outgoing(&self, now: Instant, id: Reference) -> Option<Span> {
+        let mut entries = self.outgoing.queues.iter().flat_map(|queue| &queue.entries);
+        let entry = entries.find(|entry| entry.id.starts_with(&id.0))?;
+        Some(age_of(entry, now))
+    }
+
     pub(crate) fn list_outgoing(
         &self,
         now: Instant,

@@ -85,7 +85,7 @@ fn a_receipt_takes_the_first_half_of_an_id_and_refuses_the_second() {
 #[test]
 fn a_whole_id_is_taken_even_if_the_sender_has_chosen_its_handle_as_the_reference() {
     let id: api::Id = key(2).handle().to_string().repeat(2).parse().unwrap();
-    assert_eq!(id.received_from(key(2)).unwrap(), id.0);
+    assert_eq!(id.of_sender(key(2)).unwrap(), id.0);
 }
 
 #[test]

@@ -5,7 +5,7 @@ use tom_core::error::Refusal;
 use super::*;
 use crate::SpoolLimits;
 use crate::api::Hex;
-use crate::api::request::{Recall, Submit};
+use crate::api::request::{Path, Recall, Submit};
 
 const LIMIT: usize = 320;
 /// What one party may have in the core's outbox or inbox.
@@ -135,6 +135,29 @@ fn a_message_in_the_store_expires_or_is_recalled_like_any_other() {
             .all(|&id| net.host(1).events.contains(&Event::Message { id, state }))
     );
     assert_eq!(spooled(&mut net, 1), 1);
+}
+
+#[test]
+fn the_path_of_a_message_in_the_store_says_that_it_is_pending() {
+    let mut net = nodes(&[1]);
+    net.offer((1, 2), 0..IN_CORE, 100);
+    let id = net.send(1, 2, b"last");
+    net.run(3);
+    assert_eq!(spooled(&mut net, 1), 1);
+    let Ok(Reply::Path(Some(path))) = net.call(1, Path::new(id.into())) else {
+        panic!("no path");
+    };
+    assert_eq!((path.id, path.state.0), (id.into(), MessageState::Pending));
+    assert!((2_000..=4_000).contains(&path.age_ms), "{}", path.age_ms);
+}
+
+#[test]
+fn a_recall_by_the_second_half_of_an_id_is_refused_with_the_remedy() {
+    let mut net = nodes(&[1]);
+    let id = net.send(1, 2, b"oops");
+    let second_half = id.to_string()[16..].parse().unwrap();
+    let error = net.call(1, Recall::new(second_half)).unwrap_err();
+    assert!(error.to_string().contains("all 32 digits"), "{error}");
 }
 
 // Covers: FLW-25

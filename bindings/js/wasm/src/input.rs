@@ -151,7 +151,7 @@ fn feed(node: &mut Node, now: Instant, input: Input, body: &mut [u8]) -> Result<
             }
         }
         Input::Confirm(Address(from), id) => {
-            let id = id.received_from(from).map_err(text)?;
+            let id = id.of_sender(from).map_err(text)?;
             let _confirmed_already = engine.confirm(now, id);
         }
         Input::Carrier(id, happened) => {

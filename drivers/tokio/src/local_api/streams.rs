@@ -146,7 +146,7 @@ fn taken_places(
     };
     let from = address(&from)?;
     let id: Id = id.parse().map_err(WrongInput)?;
-    let id = id.received_from(from);
+    let id = id.of_sender(from);
     let id = id.map_err(|why| WrongInput(why.to_string()))?;
     let is_meant = |held: &Held| held.from == from && held.id == id;
     match unconfirmed.iter().position(is_meant) {
