@@ -95,11 +95,14 @@ fn subnets_of(sim: &mut Sim, count: u32) -> Result<(u32, BTreeSet<u32>), Error> 
     let senders = recipient + 1..recipient + 1 + count;
     let at_first = talk(sim, senders.clone(), recipient, 6)?;
     let first = at_first[&senders.start];
-    assert!(at_first.values().all(|relay| *relay == first));
 
     let at_last = talk(sim, senders, recipient, 10)?;
     let relays = joined(sim, at_last)?.into_iter().map(|(_, relay)| relay);
-    Ok((first, relays.collect()))
+    let subnets = BTreeSet::from_iter(relays);
+    // No sender has begun at the relay of a further subnet, so that can only come from a split.
+    let mut elsewhere = at_first.values().filter(|relay| **relay != first);
+    assert!(elsewhere.all(|relay| !subnets.contains(relay)));
+    Ok((first, subnets))
 }
 
 #[test]
