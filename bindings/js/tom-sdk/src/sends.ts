@@ -139,7 +139,7 @@ export class Sends {
     if (needsOutbox && !this.#isNodeAway) await this.#lookUp(send);
   }
 
-  /** Returns false for a message that waits in the store, and for one that the node has forgotten. */
+  /** Returns false for a message that the node has forgotten, or that waits in the store of a node of 0.7. */
   async #askForPath(send: Send): Promise<boolean> {
     const path = await this.link.request({ do: "path", id: send.id });
     if (path) advance(send, path.state);

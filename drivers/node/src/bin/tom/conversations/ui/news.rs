@@ -200,7 +200,7 @@ impl Model<'_> {
                 .iter()
                 .find(|it| Some(it.id.reference()) == reference);
             let state = self.read_path(&key).await?;
-            // A message that waits in the store has no path yet.
+            // A node of 0.7 has no path for a message that waits in its store.
             let state = state.or(waiting.map(|message| message.state.0));
             self.history.change(&key, |entry| {
                 entry.state = state.map_or(DeliveryState::Unknown, DeliveryState::Known);
