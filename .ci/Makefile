@@ -34,9 +34,9 @@ ifeq ($(MAKECMDGOALS),merge)
   # The lints come first, so that they fail first. Beside the waiting jobs, a page would take minutes to open.
   MAIN := $(QUICK) paths deny book lints docs first_command build protocol_tests tests compat+browser $(WEB_IN_BROWSER)
   BUILDS := tools javascript_build c_build firmware_builds
-  BACKGROUND := $(BUILDS) bare compat+features sim_smoke $(HUNT)
+  BACKGROUND := $(BUILDS) bare sim_smoke $(HUNT)
   # Longest first.
-  WAITING := matrix $(CONFORMANCE) $(COMPAT) wheel doors sensor bridge c javascript $(CASES) $(WEB_IN_NODE)
+  WAITING := matrix $(CONFORMANCE) $(COMPAT) compat+features wheel doors sensor bridge c javascript $(CASES) $(WEB_IN_NODE)
   WAITING += nat_smoke recording footprint api examples
 
   sim_smoke: build
