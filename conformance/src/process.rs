@@ -77,8 +77,8 @@ impl Process {
             .stdout(Stdio::piped());
         let mut group =
             Group::spawn(&mut command).map_err(|error| fault(&format!("{program}: {error}")))?;
-        let stdout = group.leader.stdout.take();
-        let requests = group.leader.stdin.take().map(|mut stdin| {
+        let stdout = group.child.stdout.take();
+        let requests = group.child.stdin.take().map(|mut stdin| {
             let (requests, waiting) = sync_channel::<String>(1);
             std::thread::spawn(move || {
                 for line in waiting {
@@ -198,7 +198,7 @@ impl Process {
     fn ended(&mut self) -> Fault {
         // Its output is closed. Wait briefly for the exit status.
         for _ in 0..300 {
-            if let Ok(Some(status)) = self.group.leader.try_wait() {
+            if let Ok(Some(status)) = self.group.child.try_wait() {
                 return Fault::Crash(status.to_string());
             }
             std::thread::sleep(Duration::from_millis(10));
@@ -212,7 +212,7 @@ impl Drop for Process {
     fn drop(&mut self) {
         drop(self.requests.take());
         for _ in 0..20 {
-            if matches!(self.group.leader.try_wait(), Ok(Some(_))) {
+            if matches!(self.group.child.try_wait(), Ok(Some(_))) {
                 return;
             }
             std::thread::sleep(Duration::from_millis(5));

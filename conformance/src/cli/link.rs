@@ -147,7 +147,7 @@ fn start(
         .stdout(Stdio::piped());
     let mut started =
         Group::spawn(&mut node).with_context(|| format!("{program} does not start"))?;
-    let output = started.leader.stdout.take().context("no output")?;
+    let output = started.child.stdout.take().context("no output")?;
     let own = first_address(output, [maker, relay]).recv_timeout(patience);
     let own = own.ok().context("it has printed no address")?;
     let peer = tom_engine::Peer::parse(&format!("{own}@{place}"));

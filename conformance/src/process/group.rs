@@ -6,7 +6,7 @@ use std::process::{Child, Command};
 /// A child that ends with this value. On Unix its whole process group does, also if this process is killed.
 #[derive(Debug)]
 pub(crate) struct Group {
-    pub(crate) leader: Child,
+    pub(crate) child: Child,
     #[cfg(unix)]
     _guard: unix::Guard,
 }
@@ -14,39 +14,40 @@ pub(crate) struct Group {
 impl Group {
     #[cfg(unix)]
     pub(crate) fn spawn(command: &mut Command) -> io::Result<Self> {
-        let mut guard = unix::Guard::start()?;
-        let leader = guard.spawn(command)?;
+        let guard = unix::Guard::start()?;
+        let child = guard.spawn(command)?;
         Ok(Self {
-            leader,
+            child,
             _guard: guard,
         })
     }
 
     #[cfg(not(unix))]
     pub(crate) fn spawn(command: &mut Command) -> io::Result<Self> {
-        command.spawn().map(|leader| Self { leader })
+        command.spawn().map(|child| Self { child })
     }
 }
 
 impl Drop for Group {
     fn drop(&mut self) {
-        let _gone = self.leader.kill();
-        let _status = self.leader.wait();
+        let _gone = self.child.kill();
+        let _status = self.child.wait();
     }
 }
 
 #[cfg(unix)]
 mod unix {
-    use std::io::{self, Write as _};
+    use std::io;
     use std::os::unix::process::CommandExt as _;
     use std::process::{Child, Command, Stdio};
 
-    /// Reads the id of a group, and kills that group at the end of its input.
-    const SCRIPT: &str = r#"read -r group || exit; read -r end; kill -s KILL -- "-$group""#;
+    /// Kills its own group at the end of its input.
+    const SCRIPT: &str = "read -r end; kill -s KILL 0";
 
-    /// A shell that outlives this process just long enough to kill a group.
+    /// A shell that leads a process group, and outlives this process just long enough to kill it.
     ///
     /// Ctrl-C does not reach another group, and no signal handler sees SIGKILL. But a process always closes its pipes when it ends.
+    /// The group exists before its first member, so no member is ever unguarded.
     #[derive(Debug)]
     pub(super) struct Guard(Child);
 
@@ -62,12 +63,10 @@ mod unix {
                 .map(Self)
         }
 
-        /// Starts the leader of the group to guard.
-        pub(super) fn spawn(&mut self, command: &mut Command) -> io::Result<Child> {
-            let input = self.0.stdin.as_mut().ok_or(io::ErrorKind::BrokenPipe)?;
-            let leader = command.process_group(0).spawn()?;
-            writeln!(input, "{}", leader.id())?;
-            Ok(leader)
+        /// Starts a member of the group.
+        pub(super) fn spawn(&self, command: &mut Command) -> io::Result<Child> {
+            let group = self.0.id().cast_signed();
+            command.process_group(group).spawn()
         }
     }
 
