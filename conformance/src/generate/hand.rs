@@ -1,7 +1,7 @@
 //! Imports the cases that `codec.py` prints. It shares no code with tom-core or with this crate.
 
 use std::net::IpAddr;
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
@@ -14,8 +14,9 @@ const CODEC: &str = include_str!("codec.py");
 
 /// All of one kind.
 pub(super) fn take(sheet: &mut Sheet, kind: &str) -> Result<()> {
-    let python = Command::new("python3").args(["-c", CODEC]).output();
-    let printed = python.context("python3 does not start")?.stdout;
+    let mut python = Command::new("python3");
+    python.args(["-c", CODEC]).stderr(Stdio::inherit());
+    let printed = python.output().context("python3 does not start")?.stdout;
     let file: Value = serde_json::from_slice(&printed).context("codec.py")?;
     let groups = file["groups"].as_array().context("codec.py: groups")?;
     for group in groups.iter().filter(|group| group["type"] == kind) {
