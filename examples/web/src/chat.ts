@@ -7,7 +7,7 @@ import { setBlocked, showPerson } from "./dialogs/details.js";
 import { showMembers } from "./dialogs/groups.js";
 import { button, byId, type Child, el, paragraph, row, update } from "./dom.js";
 import { fileBody } from "./entries/files.js";
-import { messageBody } from "./entries/messages.js";
+import { interruptedBody, messageBody } from "./entries/messages.js";
 import { paintPreviews } from "./entries/pictures.js";
 import { postBody } from "./entries/posts.js";
 import { type Entry, isGroup, keyOf } from "./history/entry.js";
@@ -19,6 +19,7 @@ const NEAR_END = 40;
 const MAX_NAMED = 3;
 
 function bodyOf(model: Model, entry: Entry): Child[] {
+  if (entry.isInterrupted) return interruptedBody(entry);
   if (entry.post) return postBody(model, entry, entry.post);
   return entry.file ? fileBody(model.tom, entry, entry.file) : messageBody(model.names, entry);
 }

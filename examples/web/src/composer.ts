@@ -1,17 +1,10 @@
-/** Where the user writes. Each conversation has its own draft, in all tabs. */
+/** Where the user writes. */
 
 import { byId } from "./dom.js";
-import { isGroup } from "./history/entry.js";
+import { draftFor, isKeyOfDraft, saveDraft, sendDraft } from "./drafts.js";
 import type { Model } from "./model.js";
 
 const box = () => byId<HTMLTextAreaElement>("text");
-
-export const draftFor = (id: string) => localStorage.getItem(`draft for ${id}`) ?? "";
-
-function saveDraft(id: string, text: string): void {
-  if (text) localStorage.setItem(`draft for ${id}`, text);
-  else localStorage.removeItem(`draft for ${id}`);
-}
 
 function fill(text: string): void {
   if (box().value !== text) box().value = text;
@@ -19,21 +12,20 @@ function fill(text: string): void {
   if (text) box().style.height = `${box().scrollHeight + 2}px`;
 }
 
-export const showDraft = ({ open }: Model) => fill(draftFor(open));
+export const showDraft = ({ history, open }: Model) => fill(draftFor(history, open));
 
-/** The text stays the stored draft until the node has it. */
 async function send(model: Model, to: string, text: string): Promise<void> {
   try {
-    if (!text.isWellFormed()) throw new Error("it has half of a character");
-    await (isGroup(to) ? model.tom.group(to).post(text) : model.recorder.send(to, text));
+    await sendDraft(model.history, to, text, async (id) => {
+      if (!text.isWellFormed()) throw new Error("it has half of a character");
+      await model.sender.sendText(to, id, text);
+    });
   } catch (error) {
-    const later = draftFor(to);
-    saveDraft(to, later === text || !later ? text : `${text}\n${later}`);
     showDraft(model);
+    // A text that localStorage has no room for is no draft.
+    if (model.open === to && !box().value.startsWith(text)) fill(text);
     throw new Error(`Not sent: ${(error as Error).message}.`);
   }
-  const isTypedAgain = model.open === to && box().value === text;
-  if (draftFor(to) === text && !isTypedAgain) saveDraft(to, "");
   model.takeWaitingMessages();
 }
 
@@ -46,8 +38,7 @@ async function sendFiles(model: Model, files: File[], failures: string[]): Promi
   if (byId("composer").hidden) throw new Error("Nothing can be sent in this conversation.");
   for (const [at, file] of files.entries()) {
     const more = files.length - at - 1;
-    const sent = isGroup(to) ? model.recorder.postFile(to, file) : model.recorder.offer(to, file, more);
-    await sent.catch((error) => failures.push(`${quoted(file.name)}: ${error.message}`));
+    await model.sender.sendFile(to, file, more).catch((error) => failures.push(`${quoted(file.name)}: ${error.message}`));
   }
   if (failures.length > 0) throw new Error(`Not sent: ${failures.join(". ")}.`);
 }
@@ -107,7 +98,7 @@ export function wireComposer(model: Model, onSend: () => void): void {
     onSend();
   };
   box().oninput = () => {
-    if (!draftFor(model.open)) model.prepare(model.open);
+    if (!draftFor(model.history, model.open)) model.prepare(model.open);
     fill(box().value);
     saveDraft(model.open, box().value);
   };
@@ -118,7 +109,7 @@ export function wireComposer(model: Model, onSend: () => void): void {
     form.requestSubmit();
   };
   addEventListener("storage", ({ key }) => {
-    if (key === null || key === `draft for ${model.open}`) showDraft(model);
+    if (key === null || isKeyOfDraft(key, model.open)) showDraft(model);
   });
   wireFiles(model, onSend);
 }

@@ -6,6 +6,7 @@ import { coalesced } from "./coalesced.js";
 import { type Conversation, type Entry, isGroup, orderOf } from "./history/entry.js";
 import { type History, StrangersFullError } from "./history/history.js";
 import { Recorder } from "./history/recorder.js";
+import { Sender } from "./history/sender.js";
 import { Transcript } from "./history/transcript.js";
 import { Names } from "./names.js";
 import { patiently } from "./patiently.js";
@@ -27,6 +28,7 @@ export class Model {
   readonly book: AddressBook;
   readonly names: Names;
   readonly recorder: Recorder;
+  readonly sender: Sender;
   status!: api.Status;
   peers: api.KnownPeer[] = [];
   groups: api.Group[] = [];
@@ -60,11 +62,17 @@ export class Model {
       onNews: (entry) => view.announce(this, entry),
       onFailure: (error) => this.#noteFailure(error),
     });
+    this.sender = new Sender(tom, history, {
+      onEntry: this.recorder.catchUp,
+      onFailure: (error) => this.#noteFailure(error),
+    });
   }
 
   async start(): Promise<void> {
     this.history.onChange = this.reload;
     this.tom.onEvent((event) => this.#hear(event));
+    // First, since those sends are older than the messages that wait.
+    await this.sender.recover();
     await this.recorder.start();
     await this.recorder.catchUp();
     await this.refresh();
@@ -162,6 +170,7 @@ export class Model {
     if (this.status.links.length === 0) this.aloneSince ??= performance.now();
     else this.aloneSince = undefined;
     this.#drawIfChanged();
+    await this.sender.recover();
     await this.recorder.noteGroups(this.groups);
     await this.recorder.noteTransfers(this.transfers);
   }

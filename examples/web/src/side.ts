@@ -2,8 +2,8 @@
 
 import { show } from "./app/navigation.js";
 import { card, cardOf, presence } from "./card.js";
-import { draftFor } from "./composer.js";
 import { byId, type Child, el, small, update } from "./dom.js";
+import { draftFor } from "./drafts.js";
 import type { Conversation } from "./history/entry.js";
 import type { Model } from "./model.js";
 import { count, dateOrTime } from "./words.js";
@@ -21,7 +21,7 @@ function item(model: Model, id: string, line: Child, ...side: Child[]): [string,
 }
 
 function previewOf(model: Model, { id, last, time }: Pick<Conversation, "id" | "last" | "time">): Child {
-  const draft = id !== model.open && draftFor(id);
+  const draft = id !== model.open && draftFor(model.history, id);
   if (draft) return el("span", {}, el("em", {}, "Draft: "), el("bdi", {}, draft.split("\n", 1)[0]));
   if (!last || !time || model.blocked.includes(id) || model.retired.includes(id)) return presence(model, id);
   return el("span", {}, last.mine && "You: ", el("bdi", {}, last.text));

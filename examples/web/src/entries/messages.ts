@@ -69,3 +69,9 @@ export function messageBody(names: Names, entry: Entry): Child[] {
   const protection = PROTECTIONS[entry.protection ?? entry.path?.protection ?? ""];
   return [linkedText(entry.text ?? ""), el("details", {}, summary, path, protection && small(protection))];
 }
+
+/** Also that of a post or a file. */
+export function interruptedBody(entry: Entry): Child[] {
+  const state = el("span", { className: "wrong" }, "Interrupted; it may or may not have left");
+  return [linkedText(entry.text ?? ""), small(stamp(timeOfWriting(entry)), " · ", state)];
+}

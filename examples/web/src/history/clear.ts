@@ -5,7 +5,7 @@ import { ask } from "../dialogs/dialog.js";
 import type { Model } from "../model.js";
 
 /** The keys in localStorage that say whom the user has talked to, or what they were about to write. */
-const TRACES = /^(draft for|name of|seen in) /;
+const TRACES = /^(draft for|draft id for|name of|seen in|sent as) /;
 const STAYS =
   "What is under way is still sent, and the node keeps a group's posts until they are a day old. Blocks, groups and " +
   "your names for people stay.";

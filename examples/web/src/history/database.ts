@@ -7,6 +7,8 @@ export interface Stores {
   conversations: IDBObjectStore;
   /** When each post of the last days expires. The node hands them out at every start, also after they were cleared. */
   posts: IDBObjectStore;
+  /** What is being handed to the node, by conversation and id. */
+  sends: IDBObjectStore;
 }
 
 export const result = <T>(request: IDBRequest<T>) =>
@@ -19,6 +21,7 @@ export const storesOf = (transaction: IDBTransaction): Stores => ({
   entries: transaction.objectStore("entries"),
   conversations: transaction.objectStore("conversations"),
   posts: transaction.objectStore("posts"),
+  sends: transaction.objectStore("sends"),
 });
 
 /** Version 1, of release 0.3, had only entries, each with its own mark as unread. */
@@ -37,10 +40,12 @@ async function migrate({ entries, conversations }: Stores): Promise<void> {
 
 /** `onBlocked`: a tab with an older page has it open. The wait goes on. */
 export function openDatabase(onBlocked: () => void): Promise<IDBDatabase> {
-  const request = indexedDB.open("history", 2);
+  const request = indexedDB.open("history", 3);
   request.onblocked = onBlocked;
   request.onupgradeneeded = ({ oldVersion }) => {
     const database = request.result;
+    database.createObjectStore("sends", { keyPath: ["peer", "id"] });
+    if (oldVersion === 2) return;
     if (oldVersion < 1) database.createObjectStore("entries");
     database.createObjectStore("conversations", { keyPath: "id" });
     database.createObjectStore("posts");

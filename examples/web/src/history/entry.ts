@@ -41,8 +41,24 @@ export interface Entry {
   protection?: api.Protection;
   post?: PostDetails;
   proofs?: api.Proof[];
-  /** Where this browser has the file of a post. */
+  /** Where this browser has the file of a post, or of an interrupted send. */
   saved?: string;
+  /** The page or its node stopped during this {@link Send}, and nothing shows whether it has left. */
+  isInterrupted?: boolean;
+}
+
+export type NewEntry = Omit<Entry, "time">;
+
+/** A text or a file that is being handed to the node. It becomes an entry once the node has answered. */
+export interface Send {
+  /** That of its draft, if it is a text. */
+  id: string;
+  peer: string;
+  time: number;
+  /** The order of the conversation's last entry, when it began. */
+  after: string;
+  text: string;
+  file?: { name: string; size: number; path: string };
 }
 
 export interface Conversation {
@@ -60,6 +76,8 @@ export interface Conversation {
   /** A group's name. */
   title?: string;
   hasInvited?: boolean;
+  /** The ids of the last sends that have become entries. */
+  sent?: string[];
 }
 
 /** How long a node tries to deliver a message. */
@@ -91,8 +109,15 @@ export const isProven = ({ state }: Pick<Entry, "state">) => state === "delivere
 
 export const textOf = ({ text, file, post }: Entry) => (file ?? post?.file)?.name ?? text ?? "";
 
+/** It still lacks its text. */
+export function entryOfPost(own: string, peer: string, post: api.Post): NewEntry {
+  const { id, author, written, order, expires, file } = post;
+  return { id, peer, mine: author === own, written: 1_000 * written, post: { author, order, expires, file } };
+}
+
 export function isSettled(entry: Entry): boolean {
   const { file, mine, post, proofs, state } = entry;
+  if (entry.isInterrupted) return true;
   if (file) return file.state === "done" || file.state === "cancelled" || state === "expired";
   if (!mine || state === "expired") return true;
   if (state === "unknown") return Date.now() - entry.time >= LIFE_MS;

@@ -8,9 +8,11 @@ import {
   isGroup,
   keyOf,
   marked,
+  type NewEntry,
   newConversation,
   nextTime,
   type Order,
+  type Send,
 } from "./entry.js";
 
 /** Nothing is ever pushed out. But somebody whom the user has not chosen cannot fill the disk. */
@@ -18,10 +20,10 @@ const MAX_BYTES_OF_STRANGER = 16_000_000;
 const MAX_BYTES_OF_STRANGERS = 64_000_000;
 /** A node whose clock has jumped keeps a post beyond its expiry. */
 const POSTS_KNOWN_FOR_S = 2 * 86_400;
+/** More than somebody sends in the time that a browser takes to store the removal of a draft. */
+const SENDS_KNOWN = 32;
 
 export class StrangersFullError extends Error {}
-
-export type NewEntry = Omit<Entry, "time">;
 
 /** An array sorts behind every number and text. */
 const BEHIND_ALL: IDBValidKey = [];
@@ -30,6 +32,8 @@ const inOrder = (entries: IDBObjectStore, id: string) => entries.index(isGroup(i
 
 export class History {
   conversations = new Map<string, Conversation>();
+  /** Those of all tabs, when the conversations were loaded. */
+  sends: Send[] = [];
   /** Called after each change, also one that another tab has made. */
   onChange: () => void = () => {};
   readonly #others = new BroadcastChannel("history");
@@ -46,7 +50,12 @@ export class History {
   }
 
   async loadConversations(): Promise<void> {
-    const all = await result<Conversation[]>(this.#stores().conversations.getAll());
+    const { conversations, sends } = this.#stores();
+    const [all, unfinished] = await Promise.all([
+      result<Conversation[]>(conversations.getAll()),
+      result<Send[]>(sends.getAll()),
+    ]);
+    this.sends = unfinished;
     this.conversations = new Map(all.map((conversation) => [conversation.id, conversation]));
   }
 
@@ -73,18 +82,47 @@ export class History {
 
   /** Resolves once it is durable, with the entry if it is new. Every tab adds what arrives, and the first one counts. */
   add(fresh: NewEntry, isUnread = !fresh.mine): Promise<Entry | undefined> {
-    const key = keyOf(fresh);
-    return this.#write(async ({ entries, conversations, posts }) => {
-      if (await result((fresh.post ? posts : entries).count(key))) return undefined;
-      const conversation = await conversationOf(conversations, fresh.peer);
-      const entry = marked({ ...fresh, time: nextTime(conversation) });
-      include(conversation, entry, isUnread);
-      if (!conversation.isChosen && !this.#hasRoomFor(conversation)) throw new StrangersFullError();
-      if (entry.post) posts.put(entry.post.expires, key);
-      entries.put(entry, key);
-      conversations.put(conversation);
-      return entry;
+    return this.#write((stores) => this.#insert(stores, fresh, isUnread));
+  }
+
+  /** Whether a send with this id has begun, and was not refused. */
+  hasTaken(peer: string, id: string): boolean {
+    return this.sends.some((send) => send.id === id) || !!this.conversations.get(peer)?.sent?.includes(id);
+  }
+
+  /** Oldest first. */
+  async sendsTo(peer: string): Promise<Send[]> {
+    const all = await result<Send[]>(this.#stores().sends.getAll(upTo(peer)));
+    return all.sort((a, b) => a.time - b.time);
+  }
+
+  /** Resolves once it is durable, or with false if some tab has begun it before. */
+  async beginSend(send: Send): Promise<boolean> {
+    const key = await this.#write(async ({ conversations, sends }) => {
+      const { sent } = await conversationOf(conversations, send.peer);
+      if (sent?.includes(send.id) || (await result(sends.count([send.peer, send.id])))) return undefined;
+      return result(sends.put(send));
     });
+    return key !== undefined;
+  }
+
+  /** Replaces a send by its entry, in one step. */
+  async finishSend({ id, peer }: Send, fresh: NewEntry): Promise<void> {
+    await this.#write(async (stores) => {
+      const { entries, conversations, sends } = stores;
+      // The node hands out own posts too, but without the place of their files.
+      const known = await result<Entry | undefined>(entries.get(keyOf(fresh)));
+      if (known) entries.put({ ...known, saved: fresh.saved }, keyOf(fresh));
+      else await this.#insert(stores, fresh, false);
+      const conversation = await conversationOf(conversations, peer);
+      conversations.put({ ...conversation, sent: [...(conversation.sent ?? []), id].slice(-SENDS_KNOWN) });
+      return sends.delete([peer, id]);
+    });
+  }
+
+  /** The node has refused it. */
+  async dropSend({ id, peer }: Send): Promise<void> {
+    await this.#write(async ({ sends }) => sends.delete([peer, id]));
   }
 
   /** Applies the changes that `edit` returns, if the entry is still there. */
@@ -117,19 +155,35 @@ export class History {
 
   /** Deletes one conversation, and returns its entries. */
   clear(id: string): Promise<Entry[]> {
-    return this.#write(async ({ entries, conversations }) => {
+    return this.#write(async ({ entries, conversations, sends }) => {
       const all = await result<Entry[]>(inOrder(entries, id).getAll(upTo(id)));
       for (const entry of all) entries.delete(keyOf(entry));
       conversations.delete(id);
+      sends.delete(upTo(id));
       return all;
     });
   }
 
   async clearAll(): Promise<void> {
-    await this.#write(async ({ entries, conversations }) => {
+    await this.#write(async ({ entries, conversations, sends }) => {
       entries.clear();
+      sends.clear();
       return conversations.clear();
     });
+  }
+
+  async #insert(stores: Stores, fresh: NewEntry, isUnread: boolean): Promise<Entry | undefined> {
+    const { entries, conversations, posts } = stores;
+    const key = keyOf(fresh);
+    if (await result((fresh.post ? posts : entries).count(key))) return undefined;
+    const conversation = await conversationOf(conversations, fresh.peer);
+    const entry = marked({ ...fresh, time: nextTime(conversation) });
+    include(conversation, entry, isUnread);
+    if (!conversation.isChosen && !this.#hasRoomFor(conversation)) throw new StrangersFullError();
+    if (entry.post) posts.put(entry.post.expires, key);
+    entries.put(entry, key);
+    conversations.put(conversation);
+    return entry;
   }
 
   #hasRoomFor(stranger: Conversation): boolean {

@@ -1,11 +1,11 @@
 /** Writes what the node reports into the history, and catches up on what it has reported to nobody. */
 
-import type { api, Message, Post, Tom } from "tom-sdk";
+import type { api, Message, Tom } from "tom-sdk";
 import { coalesced } from "../coalesced.js";
 import { patiently } from "../patiently.js";
 import { takeOldSeenCount } from "../upgrade.js";
-import { type Entry, isProven, keyOf, LIFE_MS, nameOf, type State } from "./entry.js";
-import type { History, NewEntry } from "./history.js";
+import { type Entry, entryOfPost, isProven, keyOf, LIFE_MS, type NewEntry, nameOf, type State } from "./entry.js";
+import type { History } from "./history.js";
 
 /** Only a message's recipient sees its relays, so this page tells them to the sender's page here. */
 const PATHS = "org.tom.page.paths";
@@ -51,24 +51,6 @@ export class Recorder {
     this.#stopReading = this.tom.onMessage((message) => this.#receive(message));
   }
 
-  /** Throws only if the message is not under way. */
-  async send(peer: string, text: string): Promise<void> {
-    const id = nameOf(await this.tom.submit(peer, text, { trace: true }));
-    await this.#addOwn({ id, peer, mine: true, text, state: "pending" });
-  }
-
-  async offer(peer: string, source: File, more: number): Promise<void> {
-    const file = await this.tom.files.offer(peer, source, { more });
-    await this.#addOwn({ id: file.id, peer, mine: true, file });
-  }
-
-  async postFile(group: string, source: File): Promise<void> {
-    const saved = await this.tom.files.pathOf(source);
-    const entry = this.#entryOf(group, { ...(await this.tom.group(group).postFile(saved)), text: "" });
-    await this.history.add(entry);
-    await this.history.change(keyOf(entry), () => ({ saved }));
-  }
-
   async fetchFile(entry: Entry): Promise<void> {
     const { path } = await this.tom.group(entry.peer).fetchFile(entry.id);
     await this.history.change(keyOf(entry), () => ({ saved: path ?? undefined }));
@@ -100,12 +82,6 @@ export class Recorder {
   async #add(fresh: NewEntry, isUnread = !fresh.mine): Promise<void> {
     const entry = await this.history.add(fresh, isUnread);
     if (entry && isUnread) this.listener.onNews(entry);
-  }
-
-  /** Its first events have come before there was an entry for them. */
-  async #addOwn(entry: NewEntry): Promise<void> {
-    await this.history.add(entry).catch(this.listener.onFailure);
-    void this.catchUp();
   }
 
   async #receive(message: Message): Promise<void> {
@@ -195,19 +171,15 @@ export class Recorder {
     }));
   }
 
-  #entryOf(peer: string, { id, author, written, order, expires, file, text }: Omit<Post, "data">): NewEntry {
-    const mine = author === this.tom.address;
-    return { id, peer, mine, written: 1_000 * written, text, post: { author, order, expires, file } };
-  }
-
   async #follow(group: string): Promise<void> {
     this.#followed.add(group);
     let seen = takeOldSeenCount(group);
     try {
       for await (const post of this.tom.group(group).posts()) {
-        const entry = this.#entryOf(group, post);
-        if (entry.mine) await this.#addOwn(entry);
-        else await this.#add(entry, --seen < 0);
+        const entry = { ...entryOfPost(this.tom.address, group, post), text: post.text };
+        await this.#add(entry, !entry.mine && --seen < 0);
+        // Its first proofs may have come before there was an entry for them.
+        if (entry.mine) void this.catchUp();
       }
     } catch (error) {
       // Any other error says that this node has left the group.
