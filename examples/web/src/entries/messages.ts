@@ -5,7 +5,7 @@ import { type Child, el, small } from "../dom.js";
 import { type Entry, isProven, type State, timeOfWriting } from "../history/entry.js";
 import type { Names } from "../names.js";
 import { count, dateAndTime, stamp } from "../words.js";
-import { linkedText } from "./text.js";
+import { textBody } from "./text.js";
 
 /** What a relay says is no proof, and the words have to show that. */
 const STATES: Record<State, string> = {
@@ -67,11 +67,11 @@ export function messageBody(names: Names, entry: Entry): Child[] {
   const path = el("ol", { className: "path" }, ...(entry.mine ? wayOut : wayIn)(names, entry));
   const summary = el("summary", {}, stamp(timeOfWriting(entry)), entry.mine && " · ", entry.mine && stateOf(entry));
   const protection = PROTECTIONS[entry.protection ?? entry.path?.protection ?? ""];
-  return [linkedText(entry.text ?? ""), el("details", {}, summary, path, protection && small(protection))];
+  return [...textBody(entry), el("details", {}, summary, path, protection && small(protection))];
 }
 
 /** Also that of a post or a file. */
 export function interruptedBody(entry: Entry): Child[] {
   const state = el("span", { className: "wrong" }, "Interrupted; it may or may not have left");
-  return [linkedText(entry.text ?? ""), small(stamp(timeOfWriting(entry)), " · ", state)];
+  return [...textBody(entry), small(stamp(timeOfWriting(entry)), " · ", state)];
 }

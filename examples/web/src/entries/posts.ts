@@ -8,7 +8,7 @@ import type { Names } from "../names.js";
 import { stamp } from "../words.js";
 import { fileTitle, progress, saveButton } from "./files.js";
 import { preview } from "./pictures.js";
-import { linkedText } from "./text.js";
+import { textBody } from "./text.js";
 
 function stateOf({ proofs, state }: Entry): HTMLElement {
   const isOver = state === "expired";
@@ -44,7 +44,7 @@ function fileOf(model: Model, entry: Entry, { expires }: PostDetails, file: api.
 }
 
 export function postBody(model: Model, entry: Entry, post: PostDetails): Child[] {
-  const body = post.file ? fileOf(model, entry, post, post.file) : [linkedText(entry.text ?? "")];
+  const body = post.file ? fileOf(model, entry, post, post.file) : textBody(entry);
   if (entry.mine) return [...body, proofsOf(model.names, entry)];
   return [
     el("strong", { className: "author" }, model.names.tagOf(post.author)),

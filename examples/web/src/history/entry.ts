@@ -30,6 +30,8 @@ export interface Entry {
   /** Set while its state can change. An index takes no booleans. */
   unsettled?: 1;
   text?: string;
+  /** What has come, if it is no valid text. */
+  data?: Uint8Array<ArrayBuffer>;
   file?: api.Transfer;
   state?: State;
   holders?: number;
@@ -109,7 +111,7 @@ export const isProven = ({ state }: Pick<Entry, "state">) => state === "delivere
 
 export const textOf = ({ text, file, post }: Entry) => (file ?? post?.file)?.name ?? text ?? "";
 
-/** It still lacks its text. */
+/** It still lacks its contents. */
 export function entryOfPost(own: string, peer: string, post: api.Post): NewEntry {
   const { id, author, written, order, expires, file } = post;
   return { id, peer, mine: author === own, written: 1_000 * written, post: { author, order, expires, file } };
@@ -142,7 +144,7 @@ export function include(conversation: Conversation, entry: Entry, isUnread: bool
   const { mine } = entry;
   const order = orderOf(entry);
   conversation.time = Math.max(conversation.time, entry.time);
-  conversation.bytes += BYTES_OF_ENTRY + 2 * textOf(entry).length;
+  conversation.bytes += BYTES_OF_ENTRY + 2 * textOf(entry).length + (entry.data?.length ?? 0);
   conversation.isChosen ||= mine || !!entry.post;
   if (isUnread) conversation.unread++;
   if (conversation.last && conversation.last.order > order) return;

@@ -23,6 +23,30 @@ const advance =
   (state: State) =>
   ({ state: known = "pending" }: Entry) => ({ state: STATES.indexOf(state) > STATES.indexOf(known) ? state : known });
 
+const STRICT_UTF8 = new TextDecoder("utf-8", { fatal: true });
+
+/** The text alone would lose the bytes that are no UTF-8, and the node keeps nothing that is confirmed. */
+function contentsOf({ text, data }: Pick<Message, "text" | "data">): Pick<Entry, "text" | "data"> {
+  try {
+    STRICT_UTF8.decode(data);
+    return { text };
+  } catch {
+    // A view would be stored with all of its buffer.
+    return { text, data: data.slice() };
+  }
+}
+
+/** Anybody can write to the port. */
+function parsePath(text: string): { id: string; relays: api.Relay[] } | undefined {
+  try {
+    const told = JSON.parse(text);
+    const plain = ({ relay, held_ms }: api.Relay) => ({ relay: String(relay).slice(0, 8), held_ms: Number(held_ms) });
+    return { id: String(told.id), relays: told.relays.slice(0, MAX_RELAYS).map(plain) };
+  } catch {
+    return undefined;
+  }
+}
+
 export class Recorder {
   /** Compares each entry that is still under way with what the node knows of it. */
   readonly catchUp = coalesced(() => this.#catchUp().catch(this.listener.onFailure));
@@ -85,12 +109,13 @@ export class Recorder {
   }
 
   async #receive(message: Message): Promise<void> {
-    const { from, text, written, neighbour, relays, protection } = message;
+    const { from, data, written, neighbour, relays, protection } = message;
     const id = nameOf(message.id);
     // `tom trace` sends empty ones.
-    if (!text) return;
+    if (data.length === 0) return;
+    const way = { neighbour, relays, protection };
     try {
-      await this.#add({ id, peer: from, mine: false, written: 1_000 * written, text, neighbour, relays, protection });
+      await this.#add({ id, peer: from, mine: false, written: 1_000 * written, ...contentsOf(message), ...way });
     } catch (error) {
       this.listener.onFailure(error);
       throw error;
@@ -101,14 +126,9 @@ export class Recorder {
   }
 
   async #learnPath({ from, text }: Message): Promise<void> {
-    try {
-      const told = JSON.parse(text);
-      const plain = ({ relay, held_ms }: api.Relay) => ({ relay: String(relay).slice(0, 8), held_ms: Number(held_ms) });
-      const relays = told.relays.slice(0, MAX_RELAYS).map(plain);
-      await this.history.change(String(told.id), ({ peer, mine }) => (mine && peer === from ? { relays } : {}));
-    } catch {
-      // Anybody can write to the port.
-    }
+    const told = parsePath(text);
+    if (!told) return;
+    await this.history.change(told.id, ({ peer, mine }) => (mine && peer === from ? { relays: told.relays } : {}));
   }
 
   async #hear(event: api.Event): Promise<void> {
@@ -176,7 +196,7 @@ export class Recorder {
     let seen = takeOldSeenCount(group);
     try {
       for await (const post of this.tom.group(group).posts()) {
-        const entry = { ...entryOfPost(this.tom.address, group, post), text: post.text };
+        const entry = { ...entryOfPost(this.tom.address, group, post), ...contentsOf(post) };
         await this.#add(entry, !entry.mine && --seen < 0);
         // Its first proofs may have come before there was an entry for them.
         if (entry.mine) void this.catchUp();
