@@ -11,7 +11,7 @@ import { interruptedBody, messageBody } from "./entries/messages.js";
 import { paintPreviews } from "./entries/pictures.js";
 import { postBody } from "./entries/posts.js";
 import { type Entry, isGroup, keyOf } from "./history/entry.js";
-import type { Transcript } from "./history/transcript.js";
+import { inOrderOfWriting, type Transcript } from "./history/transcript.js";
 import type { Model } from "./model.js";
 
 /** In pixels. Somebody who is this near to the newest entry sees the next one come. */
@@ -80,7 +80,7 @@ function keepingPlace(wasAtNewest: boolean, change: () => void): void {
 }
 
 function drawEntries(model: Model, { entries, hasEarlier, hasLater }: Transcript): void {
-  const items = entries.map((entry): [string, HTMLElement] => [
+  const items = inOrderOfWriting(entries).map((entry): [string, HTMLElement] => [
     keyOf(entry),
     el("li", { className: entry.mine ? "mine" : "" }, ...bodyOf(model, entry)),
   ]);

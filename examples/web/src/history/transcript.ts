@@ -1,10 +1,27 @@
 /** The part of a conversation that is on the page. */
 
-import { type Entry, type Order, orderOf } from "./entry.js";
+import { type Entry, type Order, orderOf, timeOfWriting } from "./entry.js";
 import type { History } from "./history.js";
 
 const PAGE = 200;
 const MAX_SHOWN = 3 * PAGE;
+
+/** Messages keep the order that the node has given them, and an answer stays behind all that came before it. */
+function belongsBefore(entry: Entry, earlier: Entry | undefined): boolean {
+  if (!earlier || earlier.mine || entry.mine || !(earlier.file || entry.file)) return false;
+  return timeOfWriting(entry) < timeOfWriting(earlier);
+}
+
+/** Offers of files travel apart from messages, so only the sender's clock tells where they belong among those. */
+export function inOrderOfWriting(entries: Entry[]): Entry[] {
+  const ordered: Entry[] = [];
+  for (const entry of entries) {
+    let at = ordered.length;
+    while (belongsBefore(entry, ordered[at - 1])) at--;
+    ordered.splice(at, 0, entry);
+  }
+  return ordered;
+}
 
 export class Transcript {
   entries: Entry[] = [];
