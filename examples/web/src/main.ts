@@ -1,7 +1,7 @@
 import { connect } from "tom-sdk";
 import { announce, drawUnread, wireNotifications, withdraw } from "./app/alerts.js";
 import { follow, inviteInLink, invitesOfHost, meet } from "./app/invites.js";
-import { show, wireNavigation } from "./app/navigation.js";
+import { narrow, show, wireNavigation } from "./app/navigation.js";
 import { conditions, drawNotices } from "./app/notices.js";
 import { complain, OTHER_TAB, showFailure, showObstacle, showScreen } from "./app/problems.js";
 import { loadProfile, saveProfile } from "./app/profile.js";
@@ -15,6 +15,7 @@ import { showSettings } from "./dialogs/settings.js";
 import { byId } from "./dom.js";
 import { History } from "./history/history.js";
 import { Model } from "./model.js";
+import { NAMELESS } from "./names.js";
 import { drawSide } from "./side.js";
 import { takeChallenges } from "./snake.js";
 
@@ -60,7 +61,9 @@ async function start(history: History, { profile, invite, secret }: Arrival): Pr
   running = model;
   showScreen("app");
   wire(model);
-  if (inviter) show(model, inviter);
+  // A node without a name is usually only the way in, and on a phone its conversation would hide all else.
+  const isOnlyWayIn = required.length > 0 && narrow.matches && model.names.claimOf(inviter || "") === NAMELESS;
+  if (inviter && !isOnlyWayIn) show(model, inviter);
   for (const named of invitesOfHost()) tom.join(named).catch(complain);
   void takeChallenges(model);
   // Some browsers agree only once the page is installed, so it asks at every start.

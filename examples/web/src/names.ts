@@ -10,6 +10,8 @@ const VERIFIED = "(verified)";
 /** Only the page may write that, so no name shows brackets or ticks. */
 const RESERVED = /[\p{Ps}\p{Pe}✓✔✅☑🗸🗹√]/gu;
 
+export const NAMELESS = "Node";
+
 export class Names {
   #peers: api.KnownPeer[] = [];
   #groups = new Map<string, string>();
@@ -32,11 +34,11 @@ export class Names {
   nameOf(who: string): string {
     if (who === this.own) return "You";
     const name = this.book.petnameOf(this.#known(who)?.address ?? who) || this.claimOf(who);
-    return name.replace(RESERVED, "") || "Node";
+    return name.replace(RESERVED, "") || NAMELESS;
   }
 
   claimOf(who: string): string {
-    return this.#groups.get(who) || this.#known(who)?.name || localStorage.getItem(`name of ${who}`) || "Node";
+    return this.#groups.get(who) || this.#known(who)?.name || localStorage.getItem(`name of ${who}`) || NAMELESS;
   }
 
   /** What follows the name and its mark if it is verified. Only a whole address can be: any relay may claim a handle. */

@@ -5,7 +5,7 @@ import { byId } from "../dom.js";
 import type { Model } from "../model.js";
 
 /** As in style.css. */
-const narrow = matchMedia("(max-width: 44rem)");
+export const narrow = matchMedia("(max-width: 44rem)");
 const touch = matchMedia("(pointer: coarse)");
 
 const wanted = (): string => history.state?.conversation ?? "";
