@@ -3,7 +3,7 @@
 import { show } from "./app/navigation.js";
 import { cardOf, presence } from "./card.js";
 import { wireComposer } from "./composer.js";
-import { setBlocked, showPerson } from "./dialogs/details.js";
+import { AFTER_UNBLOCKING, setBlocked, showPerson } from "./dialogs/details.js";
 import { showMembers } from "./dialogs/groups.js";
 import { button, byId, type Child, el, paragraph, row, update } from "./dom.js";
 import { fileBody } from "./entries/files.js";
@@ -47,7 +47,7 @@ function hintOf(model: Model): Child[] {
   }
   if (model.blocked.includes(open)) {
     const unblock = button("Unblock", () => setBlocked(model, open, false));
-    return [paragraph("You have blocked ", names.tagOf(open), "."), unblock];
+    return [paragraph("You have blocked ", names.tagOf(open), `. ${AFTER_UNBLOCKING}`), unblock];
   }
   if (!isGroup(open)) {
     if (model.retired.includes(model.tom.address)) return [paragraph("Your own key is retired. Make a new identity.")];
@@ -100,8 +100,7 @@ export function drawChat(model: Model): void {
   byId("about").textContent = isGroup(open) ? "Members" : "Details";
   const hint = hintOf(model);
   update(byId("hint"), hint.length > 0 ? [[open, el("div", {}, ...hint)]] : []);
-  const isShutOut = model.blocked.includes(open) || model.retired.includes(open);
-  byId("composer").hidden = isGroup(open) ? model.openGroup?.state !== "member" : isShutOut;
+  byId("composer").hidden = isGroup(open) ? model.openGroup?.state !== "member" : model.isShutOut(open);
   drawEntries(model, transcript);
 }
 

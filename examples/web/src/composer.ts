@@ -38,7 +38,9 @@ async function sendFiles(model: Model, files: File[], failures: string[]): Promi
   if (byId("composer").hidden) throw new Error("Nothing can be sent in this conversation.");
   for (const [at, file] of files.entries()) {
     const more = files.length - at - 1;
-    await model.sender.sendFile(to, file, more).catch((error) => failures.push(`${quoted(file.name)}: ${error.message}`));
+    await model.sender
+      .sendFile(to, file, more)
+      .catch((error) => failures.push(`${quoted(file.name)}: ${error.message}`));
   }
   if (failures.length > 0) throw new Error(`Not sent: ${failures.join(". ")}.`);
 }

@@ -109,6 +109,10 @@ export class Model {
     return [...invitations, ...others.sort((a, b) => b.time - a.time)];
   }
 
+  isShutOut(address: string): boolean {
+    return this.blocked.includes(address) || this.retired.includes(address);
+  }
+
   async show(id: string): Promise<void> {
     this.transcript = id ? new Transcript(this.history, id) : undefined;
     this.members = [];

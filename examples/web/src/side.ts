@@ -21,9 +21,10 @@ function item(model: Model, id: string, line: Child, ...side: Child[]): [string,
 }
 
 function previewOf(model: Model, { id, last, time }: Pick<Conversation, "id" | "last" | "time">): Child {
+  if (model.isShutOut(id)) return presence(model, id);
   const draft = id !== model.open && draftFor(model.history, id);
   if (draft) return el("span", {}, el("em", {}, "Draft: "), el("bdi", {}, draft.split("\n", 1)[0]));
-  if (!last || !time || model.blocked.includes(id) || model.retired.includes(id)) return presence(model, id);
+  if (!last || !time) return presence(model, id);
   return el("span", {}, last.mine && "You: ", el("bdi", {}, last.text));
 }
 

@@ -20,14 +20,19 @@ export function renameField(model: Model, id: string, done: () => void): Child {
 export const clearButton = (model: Model, id: string, done: () => void) =>
   button("Clear conversation", async () => (await clearConversation(model, id)) && done());
 
+export const AFTER_UNBLOCKING = "If you unblock them, what they have written in the last day may still arrive.";
+
 export async function setBlocked(model: Model, address: string, isBlocked: boolean): Promise<void> {
   await model.tom.request({ do: isBlocked ? "block" : "unblock", address });
+  // While the block holds, which tells why an offer is gone.
+  await model.recorder.catchUp();
   await model.refresh();
 }
 
 export function showPerson(model: Model, address: string): void {
   const close = () => made.close();
   const isBlocked = model.blocked.includes(address);
+  const isRetired = model.retired.includes(address);
   function play(): Promise<void> {
     close();
     return challenge(model, address);
@@ -39,12 +44,17 @@ export function showPerson(model: Model, address: string): void {
   const made = dialog(model.names.labelOf(address), [
     renameField(model, address, close),
     el("label", {}, "Their address", el("input", { value: address, readOnly: true })),
-    small("Somebody who is blocked reaches you no more, gets no proofs, and is not told."),
+    isRetired
+      ? small("This key is retired. Nothing goes to it, and nothing comes from it.")
+      : small(
+          "Somebody who is blocked cannot reach you, gets no proofs, and is not told. ",
+          `Their open offers of files are dropped. ${AFTER_UNBLOCKING}`,
+        ),
     row(
-      button("Verify", verify),
-      button(isBlocked ? "Unblock" : "Block", () => setBlocked(model, address, !isBlocked).then(close)),
+      !isRetired && button("Verify", verify),
+      !isRetired && button(isBlocked ? "Unblock" : "Block", () => setBlocked(model, address, !isBlocked).then(close)),
       clearButton(model, address, close),
-      !isBlocked && button("Play Snake", play),
+      !isRetired && !isBlocked && button("Play Snake", play),
     ),
   ]);
 }

@@ -9,7 +9,7 @@ import { ask, dialog } from "./dialog.js";
 /** A list to tick people in, and what gives their addresses. */
 function chooser(model: Model, except: string[]): { list: Child; chosen(): string[] } {
   const known = new Set([...model.conversations.map(({ id }) => id), ...model.peers.map(({ address }) => address)]);
-  const others = [...known].filter((id) => !isGroup(id) && !except.includes(id) && !model.blocked.includes(id));
+  const others = [...known].filter((id) => !isGroup(id) && !except.includes(id) && !model.isShutOut(id));
   const boxes = others.map((address) => el("input", { type: "checkbox", value: address }));
   const lines = boxes.map((box) => el("label", { className: "check" }, box, model.names.tagOf(box.value)));
   return {
@@ -22,6 +22,7 @@ export function newGroup(model: Model): void {
   const name = el("input", { required: true, autofocus: true });
   const { list, chosen } = chooser(model, []);
   async function create(): Promise<void> {
+    name.value = name.value.trim();
     if (!name.reportValidity()) return;
     made.inert = true;
     const group = await model.tom.createGroup(name.value).finally(() => {
@@ -32,7 +33,12 @@ export function newGroup(model: Model): void {
     show(model, group.id);
     await Promise.all(chosen().map((address) => group.invite(address)));
   }
-  const made = dialog("New group", [el("label", {}, "Its name", name), list], button("Create", create, "primary"));
+  const form = el("form", {}, el("label", {}, "Its name", name));
+  form.onsubmit = async (event) => {
+    event.preventDefault();
+    await create();
+  };
+  const made = dialog("New group", [form, list], button("Create", create, "primary"));
 }
 
 export async function showMembers(model: Model): Promise<void> {

@@ -21,6 +21,19 @@ export function saveButton(tom: Tom, path: string): HTMLElement {
   return button("Save", saveAll, "primary");
 }
 
+/** The node gives an error only if the user has not done it. */
+function whyCancelled({ outgoing, code, error, done, path }: api.Transfer): string {
+  if (code === "retired") return "Cancelled: their key is retired";
+  if (error) return outgoing && done === 0 ? "They have declined it" : "They have cancelled it";
+  return outgoing || path ? "You have cancelled it" : "You have declined it";
+}
+
+function whyExpired({ mine, cutShortBy }: Entry): string {
+  if (cutShortBy === "block") return "Your block has dropped this offer";
+  if (cutShortBy === "retirement") return "Dropped: their key is retired";
+  return mine ? "Expired without a proof" : "The offer has expired";
+}
+
 export function fileBody(tom: Tom, entry: Entry, file: api.Transfer): Child[] {
   const { id, outgoing, path } = file;
   // The node keeps an old offer until a neighbour has confirmed the time.
@@ -32,8 +45,8 @@ export function fileBody(tom: Tom, entry: Entry, file: api.Transfer): Child[] {
     moving: `${size(file.done)} so far${file.code === "awaits_peer" ? "; it moves only while both of you have ToM open" : ""}`,
     done: outgoing ? "✓ Delivered and verified" : "✓ Arrived and verified",
     failed: `Stopped: ${file.error}`,
-    cancelled: "Cancelled",
-    expired: outgoing ? "Expired without a proof" : "The offer has expired",
+    cancelled: whyCancelled(file),
+    expired: whyExpired(entry),
   }[state];
   const isOver = state === "done" || state === "cancelled" || state === "expired";
   const mayGet = !outgoing && (state === "offered" || state === "failed");

@@ -29,8 +29,21 @@ const you = () => el("span", {}, "You");
 const relayStops = (names: Names, relays: api.Relay[]) =>
   relays.map(({ relay, held_ms }) => stop(names.tagOf(relay), `relay, says it held it for ${held_ms} ms`));
 
+const progressOf = ({ taken_ms, passed_ms }: api.Attempt) =>
+  [taken_ms, passed_ms].filter((time) => typeof time === "number").length;
+
+/** A message without a proof is sent again and again. This gives the attempt that got furthest with each neighbour. */
+function bestAttempts(attempts: api.Attempt[]): api.Attempt[] {
+  const best = new Map<string, api.Attempt>();
+  for (const attempt of attempts) {
+    const earlier = best.get(attempt.neighbour);
+    if (!earlier || progressOf(attempt) > progressOf(earlier)) best.set(attempt.neighbour, attempt);
+  }
+  return [...best.values()];
+}
+
 function wayOut(names: Names, entry: Entry): Child[] {
-  const attempts = entry.path?.attempts ?? [];
+  const attempts = bestAttempts(entry.path?.attempts ?? []);
   const tried = attempts.map(({ neighbour, direct, taken_ms, passed_ms }) => {
     const taken = typeof taken_ms === "number" && `taken after ${taken_ms} ms`;
     const passed = typeof passed_ms === "number" && `passed on after ${passed_ms} ms`;
@@ -58,6 +71,7 @@ function wayIn(names: Names, { peer, neighbour = peer, relays = [], time }: Entr
 function stateOf(entry: Entry): HTMLElement {
   const { state = "pending", holders } = entry;
   if (isProven(entry)) return el("span", { className: "proven" }, STATES[state]);
+  if (entry.cutShortBy) return el("span", { className: "wrong" }, "Recalled without a proof: their key is retired");
   if (state === "expired" || state === "unknown") return el("span", { className: "wrong" }, STATES[state]);
   if (holders) return el("span", {}, `Held by ${count(holders, "node")}, no proof yet`);
   return el("span", {}, `${STATES[state]}; keep this page open`);

@@ -2,7 +2,7 @@
 
 import type { api } from "tom-sdk";
 import { button, type Child, el, row, small } from "../dom.js";
-import { type Entry, type PostDetails, timeOfWriting } from "../history/entry.js";
+import { type Entry, keyOf, type PostDetails, timeOfWriting } from "../history/entry.js";
 import type { Model } from "../model.js";
 import type { Names } from "../names.js";
 import { stamp } from "../words.js";
@@ -30,6 +30,20 @@ function proofsOf(names: Names, entry: Entry): HTMLElement {
   return el("details", {}, summary, el("ul", {}, ...(entry.proofs ?? []).map(line)));
 }
 
+/** The posts whose files this tab is asking for, and why it has failed to get others. */
+const asking = new Set<string>();
+const failures = new Map<string, string>();
+
+async function fetchFile(model: Model, entry: Entry): Promise<void> {
+  const key = keyOf(entry);
+  failures.delete(key);
+  asking.add(key);
+  model.draw();
+  await model.recorder.fetchFile(entry).catch((error) => failures.set(key, error.message));
+  asking.delete(key);
+  await model.reload();
+}
+
 function fileOf(model: Model, entry: Entry, { expires }: PostDetails, file: api.PostedFile): Child[] {
   // By its folder, since a sender chooses the name.
   const folder = `${model.tom.files.folderFor(entry.id, undefined)}/`;
@@ -39,8 +53,19 @@ function fileOf(model: Model, entry: Entry, { expires }: PostDetails, file: api.
   if (entry.mine) return head;
   if (path) return [...head, row(saveButton(model.tom, path))];
   if (transfer?.state === "moving") return [...head, progress(transfer)];
+  if (asking.has(keyOf(entry))) return [...head, row(small("Waiting for a member who has it and is online…"))];
   if (1_000 * expires <= Date.now()) return [...head, el("p", { className: "wrong" }, "It can no longer be fetched.")];
-  return [...head, row(button("Fetch", () => model.recorder.fetchFile(entry), "primary"))];
+  const failure = failures.get(keyOf(entry));
+  return [
+    ...head,
+    failure &&
+      el(
+        "small",
+        { className: "wrong" },
+        failure.replace(/^./, (first) => first.toUpperCase()),
+      ),
+    row(button("Fetch", () => fetchFile(model, entry), "primary")),
+  ];
 }
 
 export function postBody(model: Model, entry: Entry, post: PostDetails): Child[] {

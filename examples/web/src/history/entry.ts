@@ -34,6 +34,8 @@ export interface Entry {
   data?: Uint8Array<ArrayBuffer>;
   file?: api.Transfer;
   state?: State;
+  /** Why it has expired before its time: the user has blocked the other end, or that key is retired. */
+  cutShortBy?: "block" | "retirement";
   holders?: number;
   path?: api.Path | null;
   /** The last node on the way of a message that has come. */

@@ -4,7 +4,17 @@ import type { api, Message, Tom } from "tom-sdk";
 import { coalesced } from "../coalesced.js";
 import { patiently } from "../patiently.js";
 import { takeOldSeenCount } from "../upgrade.js";
-import { type Entry, entryOfPost, isProven, keyOf, LIFE_MS, type NewEntry, nameOf, type State } from "./entry.js";
+import {
+  type Entry,
+  entryOfPost,
+  isProven,
+  isSettled,
+  keyOf,
+  LIFE_MS,
+  type NewEntry,
+  nameOf,
+  type State,
+} from "./entry.js";
 import type { History } from "./history.js";
 
 /** Only a message's recipient sees its relays, so this page tells them to the sender's page here. */
@@ -83,6 +93,8 @@ export class Recorder {
   async noteTransfers(transfers: api.Transfer[]): Promise<void> {
     const before = this.#transfers;
     this.#transfers = new Map(transfers.map((file) => [file.id, JSON.stringify(file)]));
+    const hasLostOne = [...before.keys()].some((id) => !this.#transfers.has(id));
+    if (hasLostOne) void this.catchUp();
     for (const file of transfers.filter(({ id }) => before.get(id) !== this.#transfers.get(id))) {
       const entry = {
         id: file.id,
@@ -136,15 +148,34 @@ export class Recorder {
     if (event.event === "kept") await this.history.change(nameOf(event.id), () => ({ holders: event.holders }));
     if (event.event !== "message") return;
     const id = nameOf(event.id);
-    await this.history.change(id, advance(event.state));
+    await this.#advance(id, event.state);
     if (event.state !== "read") await this.#readPath(id);
+  }
+
+  /** The node recalls all mail for a retired key, and reports that as an expiry. */
+  async #advance(id: string, state: State, edit?: (entry: Entry) => Partial<Entry>): Promise<void> {
+    const retired = state === "expired" ? await this.#retired() : [];
+    await this.history.change(id, (entry) => {
+      const isRecalled = retired.includes(entry.peer) && !isSettled(entry) && Date.now() - entry.time < LIFE_MS;
+      return { ...advance(state)(entry), ...edit?.(entry), ...(isRecalled && { cutShortBy: "retirement" }) };
+    });
+  }
+
+  async #retired(): Promise<string[]> {
+    const all = await this.tom.request({ do: "retirements" });
+    return all.map(({ address }) => address);
   }
 
   /** Returns whether the node still knows the message. */
   async #readPath(id: string): Promise<boolean> {
     const path = await this.tom.request({ do: "path", id });
-    if (path) await this.history.change(id, (entry) => ({ ...advance(path.state)(entry), path }));
-    return !!path;
+    if (!path) return false;
+    await this.#advance(id, path.state, (entry) => {
+      // After a recall or a restart, the node knows no attempts.
+      const knowsLess = path.attempts.length === 0 && !!entry.path?.attempts.length;
+      return knowsLess ? {} : { path };
+    });
+    return true;
   }
 
   async #catchUp(): Promise<void> {
@@ -167,7 +198,7 @@ export class Recorder {
       // The node no longer sends it then, but keeps it until a neighbour has confirmed the time.
       const reached = isOver ? "expired" : waiting.state;
       if (reached === state && waiting.holders === holders) return;
-      await this.history.change(id, (entry) => ({ ...advance(reached)(entry), holders: waiting.holders }));
+      await this.#advance(id, reached, () => ({ holders: waiting.holders }));
       await this.#readPath(id);
     } else if (!(await this.#readPath(id))) {
       // A message that has left the outbox early may have been delivered, however long ago that is.
@@ -177,7 +208,15 @@ export class Recorder {
   }
 
   async #catchUpOnFile(entry: Entry, file: api.Transfer | undefined): Promise<void> {
-    await this.history.change(keyOf(entry), () => (file ? { file } : { state: "expired" }));
+    const changes: Partial<Entry> = file ? { file } : { state: "expired", cutShortBy: await this.#whyDropped(entry) };
+    await this.history.change(keyOf(entry), () => changes);
+  }
+
+  /** The node forgets the unanswered offers of somebody who is shut out, without an event. */
+  async #whyDropped({ peer, mine, time }: Entry): Promise<Entry["cutShortBy"]> {
+    if (mine || Date.now() - time >= LIFE_MS) return undefined;
+    if ((await this.#retired()).includes(peer)) return "retirement";
+    return (await this.tom.request({ do: "blocked" })).includes(peer) ? "block" : undefined;
   }
 
   async #catchUpOnPost(entry: Entry, expires: number): Promise<void> {
