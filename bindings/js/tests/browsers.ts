@@ -133,3 +133,18 @@ export async function openTab(
       page.evaluate(async (peer) => (await tom.status()).links.find((it) => it.peer === peer)?.transport, peer),
   };
 }
+
+/** Keeps a transaction open, so that all later ones wait as for a slow disk. Returns what ends that. */
+export async function stall(page: Page, name: string): Promise<() => Promise<void>> {
+  const stalled = await page.evaluateHandle(async (name) => {
+    const opening = indexedDB.open(name);
+    await new Promise((resolve) => opening.addEventListener("success", resolve));
+    const stores = [...opening.result.objectStoreNames];
+    const store = opening.result.transaction(stores, "readwrite").objectStore(stores[0] ?? "");
+    const state = { isOver: false };
+    const keepBusy = () => state.isOver || store.count("").addEventListener("success", keepBusy);
+    keepBusy();
+    return state;
+  }, name);
+  return () => stalled.evaluate((state) => void Object.assign(state, { isOver: true }));
+}
