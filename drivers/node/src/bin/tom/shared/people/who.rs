@@ -1,7 +1,9 @@
 //! Resolves a person on the command line. Every command accepts an address, a petname, a name that `tom peers` shows,
 //! an invite or `ADDRESS@HOST:PORT`. One that gives a right takes no name that somebody else has chosen.
 
+use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::{Arc, OnceLock};
 
 use serde_json::{Value, json};
 use tom::api::reply::KnownPeer;
@@ -10,12 +12,14 @@ use tom::local_api::Failure;
 use tom::names::{Names, claimed, is_claimed};
 use tom::{Address, Invite, InviteError, ParsePeerError, Peer};
 
+use super::cached::Cached;
 use super::invited;
 use super::invitees::Invitees;
 use crate::shared::control::{Connection, add_fields};
 use crate::shared::output::say;
 use crate::shared::{Common, Join, WrongInput};
 
+const NAMES: &str = "names";
 /// The file of peers that `tom peers` has shown: one `ADDRESS NAME` per line, the latest first.
 const SHOWN: &str = "shown";
 /// Its maximum number of lines.
@@ -105,17 +109,49 @@ pub(crate) fn typable(shown: &str) -> String {
 
 /// Your names for people.
 pub(crate) fn names(dir: &Path) -> anyhow::Result<Names> {
-    Ok(Names::open(dir.join("names"))?)
+    Ok(Names::open(dir.join(NAMES))?)
 }
 
-/// What every command calls people.
+/// The same, for looking up many addresses.
+#[derive(Debug)]
+struct Petnames {
+    names: Names,
+    by_address: BTreeMap<Address, String>,
+}
+
+impl Petnames {
+    fn current(dir: &Path) -> anyhow::Result<Arc<Self>> {
+        static LAST: Cached<Petnames> = Cached::new();
+        LAST.get(&dir.join(NAMES), || {
+            let names = names(dir)?;
+            let mut by_address = BTreeMap::new();
+            for (name, address) in names.iter() {
+                by_address.entry(*address).or_insert_with(|| name.into());
+            }
+            Ok(Self { names, by_address })
+        })
+    }
+
+    fn of(&self, address: &Address) -> Option<&str> {
+        self.by_address.get(address).map(String::as_str)
+    }
+}
+
+/// The peers that `tom peers` has shown.
+fn shown_earlier(dir: &Path) -> Arc<Vec<Other>> {
+    static LAST: Cached<Vec<Other>> = Cached::new();
+    let read = || Ok(shown(dir, Vec::new()));
+    LAST.get(&dir.join(SHOWN), read).unwrap_or_default()
+}
+
+/// What every command calls people. Opening it again costs little while the files are unchanged.
 #[derive(Debug)]
 pub(crate) struct Directory {
-    names: Names,
+    petnames: Arc<Petnames>,
     dir: std::path::PathBuf,
     present: Vec<Other>,
     /// Read when it is first needed.
-    claims: std::sync::OnceLock<Vec<Other>>,
+    earlier: OnceLock<Arc<Vec<Other>>>,
     /// Only a running node says who the user is.
     user: Option<User>,
 }
@@ -132,7 +168,7 @@ impl Directory {
     pub(crate) fn open(dir: &Path, mut present: Vec<Other>) -> anyhow::Result<Self> {
         present.retain(|(_, name)| !name.is_empty());
         let is_news = || {
-            let before = shown(dir, Vec::new());
+            let before = shown_earlier(dir);
             present
                 .iter()
                 .take(MAX_SHOWN)
@@ -142,10 +178,10 @@ impl Directory {
             let _only_while_present = remember(dir, present.clone());
         }
         Ok(Self {
-            names: names(dir)?,
+            petnames: Petnames::current(dir)?,
             dir: dir.into(),
             present,
-            claims: Default::default(),
+            earlier: OnceLock::new(),
             user: None,
         })
     }
@@ -179,29 +215,29 @@ impl Directory {
     }
 
     pub(crate) fn reread_petnames(&mut self) -> anyhow::Result<()> {
-        self.names = names(&self.dir)?;
+        self.petnames = Petnames::current(&self.dir)?;
         Ok(())
     }
 
     /// Everybody who has a petname.
     #[cfg(feature = "cli")]
     pub(crate) fn named(&self) -> impl Iterator<Item = &Address> {
-        self.names.iter().map(|(_, address)| address)
+        self.petnames.names.iter().map(|(_, address)| address)
     }
 
     pub(crate) fn petname(&self, address: &str) -> Option<&str> {
-        self.names.of(&address.parse().ok()?)
+        self.petnames.of(&address.parse().ok()?)
     }
 
     pub(crate) fn is_verified(&self, address: &str) -> bool {
         let key = address.parse();
-        key.is_ok_and(|key| self.names.is_verified(&key))
+        key.is_ok_and(|key| self.petnames.names.is_verified(&key))
     }
 
     /// The node's JSON about somebody, with the field `verified` or `retired` if they are.
     #[cfg(feature = "cli")]
     pub(crate) fn json_about(&self, address: &tom::api::Address, object: &Value) -> Value {
-        with_marks(object.clone(), &self.names, &address.0)
+        with_marks(object.clone(), &self.petnames.names, &address.0)
     }
 
     /// The user's own name or a petname, or else the claimed name with its mark, or else the address. [`VERIFIED`] may
@@ -213,8 +249,8 @@ impl Directory {
         let Ok(key) = address.parse() else {
             return address.to_owned();
         };
-        let suffix = verified_suffix(&self.names, &key);
-        if let Some(petname) = self.names.of(&key) {
+        let suffix = verified_suffix(&self.petnames.names, &key);
+        if let Some(petname) = self.petnames.of(&key) {
             return format!("{petname}{suffix}");
         }
         match self.claim_of(&key) {
@@ -225,13 +261,10 @@ impl Directory {
 
     /// What somebody calls themselves in the open network, or else in an invite that the user has written to.
     fn claim_of(&self, key: &Address) -> Option<&str> {
-        let in_network = self
-            .claims
-            .get_or_init(|| shown(&self.dir, self.present.clone()));
-        let in_network = in_network
-            .iter()
-            .map(|(address, name)| (name.as_str(), address));
-        let mut all = in_network.chain(self.names.answered());
+        let earlier = self.earlier.get_or_init(|| shown_earlier(&self.dir));
+        let in_network = self.present.iter().chain(earlier.iter());
+        let in_network = in_network.map(|(address, name)| (name.as_str(), address));
+        let mut all = in_network.chain(self.petnames.names.answered());
         let (name, _) = all.find(|(name, address)| *address == key && !name.is_empty())?;
         Some(name)
     }
