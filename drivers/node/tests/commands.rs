@@ -239,6 +239,58 @@ fn a_service_runs_the_node_as_it_was_asked_for() {
 }
 
 #[test]
+fn no_character_of_a_path_ends_a_line_of_the_service() {
+    let dir = Dir::new("a\r\n\x1b\u{ffff}b");
+    let (code, unit, err) = dir.run(&["service", "install", "--print"]);
+    assert_eq!(code, 0, "{err}");
+    assert!(
+        unit.contains(r#"a\x0d\x0a\x1b\xef\xbf\xbfb" "node""#),
+        "{unit}"
+    );
+    let advice = |dir: &Dir| {
+        let install = ["--data", dir.text(), "service", "install"];
+        let output = tom().env("PATH", "").args(install).output().unwrap();
+        String::from_utf8(output.stderr).unwrap()
+    };
+    assert!(advice(&dir).ends_with("run `tom node`\n"));
+    assert!(advice(&Dir::new(r"a\%b")).contains(r"a\''\%b' node"));
+}
+
+#[test]
+#[cfg(unix)]
+fn an_input_without_end_is_refused() {
+    let dir = Dir::new("endless");
+    for args in [
+        &["decode", "-"][..],
+        &["sub", "news", "--secret-file", "/dev/zero"],
+        &["lock", "--passphrase-file", "/dev/zero"],
+        &["lock", "--passphrase-file", "-"],
+    ] {
+        let mut command = tom();
+        command.args(["--data", dir.text()]).args(args);
+        command.stdin(std::fs::File::open("/dev/zero").unwrap());
+        let err = String::from_utf8(command.output().unwrap().stderr).unwrap();
+        assert!(err.contains("more than 1048576 bytes"), "{args:?}: {err}");
+    }
+}
+
+#[test]
+fn json_has_no_character_that_steers_a_terminal() {
+    let text = "é\x7f\u{9b}\u{202e}\u{2066}\u{2028}";
+    let escaped = r"é\u007f\u009b\u202e\u2066\u2028";
+    let (a_dir, b_dir) = (Dir::new("steer-a"), Dir::new("steer-b"));
+    let b = Node::start(&b_dir, &["--listen", "127.0.0.1:0"]);
+    let _a = Node::start(&a_dir, &["--listen", "127.0.0.1:0", "--peer", &b.peer]);
+    assert_eq!(a_dir.run(&["send", "--wait", "60", b.address(), text]).0, 0);
+    let (_, out, _) = b_dir.run(&["--json", "listen", "--count", "1"]);
+    assert!(out.contains(escaped), "{out}");
+    let message: serde_json::Value = serde_json::from_str(&out).unwrap();
+    assert_eq!(message["text"], text);
+    let (_, _, err) = a_dir.run(&["--json", "send", &format!("{text}x"), "hi"]);
+    assert!(err.contains(escaped), "{err}");
+}
+
+#[test]
 fn people_are_told_no_names_of_the_code() {
     let (a_dir, b_dir) = (Dir::new("words-a"), Dir::new("words-b"));
     let b = Node::start(&b_dir, &["--listen", "127.0.0.1:0"]);

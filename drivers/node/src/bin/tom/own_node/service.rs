@@ -2,7 +2,6 @@
 //!
 //! It is a user service, so it needs no privileges and shares its files with the other commands.
 
-use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -91,10 +90,11 @@ fn install(common: &Common, args: &InstallArgs) -> anyhow::Result<u8> {
              The Task Scheduler would end it after three days, and not start it on battery, unless you turn both off"
         );
     }
-    booted(&format!(
-        "have what starts programs here run `tom node`: cron does with this line in `crontab -e`\n@reboot {}",
-        cron(&words)
-    ))?;
+    let mut instead = "have what starts programs here run `tom node`".to_owned();
+    if let Some(line) = cron(&words) {
+        instead += &format!(": cron does with this line in `crontab -e`\n@reboot {line}");
+    }
+    booted(&instead)?;
     let file = file()?;
     std::fs::create_dir_all(file.parent().unwrap_or(Path::new("/")))
         .and_then(|()| std::fs::write(&file, unit))
@@ -222,21 +222,15 @@ fn command(dir: &Path, given: &ArgMatches) -> anyhow::Result<Vec<String>> {
 
 /// The unit's text. Exit code 2 prevents a restart, since that does not fix wrong options.
 fn unit(words: &[String]) -> String {
-    let mut line = String::new();
-    for (at, word) in words.iter().enumerate() {
-        let word = word
-            .replace('\\', r"\\")
-            .replace('"', "\\\"")
-            .replace('\n', r"\n")
-            .replace('%', "%%");
+    let quoted = |(at, word): (usize, &String)| {
+        let word: String = word.chars().map(in_unit).collect();
         // Variables are replaced everywhere but in the program's path.
-        let word = if at == 0 {
-            word
-        } else {
-            word.replace('$', "$$")
-        };
-        let _ = write!(line, " \"{word}\"");
-    }
+        match at {
+            0 => format!("\"{word}\""),
+            _ => format!("\"{}\"", word.replace('$', "$$")),
+        }
+    };
+    let line: Vec<String> = words.iter().enumerate().map(quoted).collect();
     format!(
         "[Unit]\n\
          Description=ToM, The Open Messaging: a node\n\
@@ -249,21 +243,48 @@ fn unit(words: &[String]) -> String {
          \n\
          [Install]\n\
          WantedBy=default.target\n",
-        line.trim_start(),
+        line.join(" "),
     )
 }
 
-/// The command quoted for cron, where `%` ends a line.
-fn cron(words: &[String]) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=@,+".contains(c);
-    let quoted = words.iter().map(|word| {
-        if word.chars().all(is_plain) {
-            word.clone()
-        } else {
-            format!("'{}'", word.replace('\'', r"'\''").replace('%', r"\%"))
+/// A character within double quotes. systemd ends a line at some control characters, and refuses a noncharacter.
+fn in_unit(c: char) -> String {
+    let is_noncharacter = u32::from(c) & 0xfffe == 0xfffe || matches!(c, '\u{fdd0}'..='\u{fdef}');
+    match c {
+        '\\' | '"' => format!("\\{c}"),
+        '%' => "%%".into(),
+        _ if c.is_control() || is_noncharacter => {
+            let escaped = |byte: u8| format!("\\x{byte:02x}");
+            c.to_string().bytes().map(escaped).collect()
         }
-    });
-    quoted.collect::<Vec<_>>().join(" ")
+        _ => c.into(),
+    }
+}
+
+/// The command quoted for cron, where `%` ends a line. `None` if it has a control character, for which cron has no escape.
+fn cron(words: &[String]) -> Option<String> {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=@,+".contains(c);
+    let in_quotes = |c: char| match c {
+        '\'' => r"'\''".to_owned(),
+        '%' => r"\%".to_owned(),
+        // The empty quotes keep cron from reading it as the escape of what follows.
+        '\\' => r"\''".to_owned(),
+        _ => c.into(),
+    };
+    let quoted = |word: &String| {
+        if word.contains(char::is_control) {
+            None
+        } else if word.chars().all(is_plain) {
+            Some(word.clone())
+        } else {
+            Some(format!(
+                "'{}'",
+                String::from_iter(word.chars().map(in_quotes))
+            ))
+        }
+    };
+    let words: Option<Vec<String>> = words.iter().map(quoted).collect();
+    Some(words?.join(" "))
 }
 
 /// Where systemd looks for the units of a user.

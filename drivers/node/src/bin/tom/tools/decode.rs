@@ -9,6 +9,7 @@ use tom_core::wire::{
 };
 
 use crate::shared::output::say;
+use crate::shared::system::input;
 use crate::shared::{COULD_NOT, Common, DONE, WrongInput};
 
 #[derive(Debug, Args)]
@@ -45,7 +46,8 @@ struct Field {
 
 pub(crate) fn run(common: &Common, args: &DecodeArgs) -> anyhow::Result<u8> {
     let hex = if args.hex == "-" {
-        std::io::read_to_string(tom_host::text::reader(std::io::stdin().lock()))?
+        let text = input::text(std::io::stdin().lock());
+        text.map_err(|why| WrongInput(format!("cannot read stdin: {why}")))?
     } else {
         args.hex.clone()
     };

@@ -17,8 +17,8 @@ use crate::shared::control::{Answer, Connection, add_fields, ask, patience};
 use crate::shared::host::restart;
 use crate::shared::output::say;
 use crate::shared::people::who;
-use crate::shared::system::ending;
 use crate::shared::system::process::{TOPIC_SECRET as SECRET, TOPICS_ARE_PRIVATE};
+use crate::shared::system::{ending, input};
 use crate::shared::{Common, DONE, NOT_PROVEN, WrongInput};
 
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
@@ -60,8 +60,8 @@ impl TopicArgs {
     async fn join(&self, common: &Common) -> anyhow::Result<Topic> {
         let secret = match (&self.secret_file, std::env::var(SECRET)) {
             (Some(file), _) => Some(
-                std::fs::read(file)
-                    .and_then(|bytes| Ok(tom_host::text::decode(&bytes)?))
+                std::fs::File::open(file)
+                    .and_then(input::text)
                     .map_err(|why| WrongInput(format!("cannot read {}: {why}", file.display())))?,
             ),
             (None, Ok(secret)) => Some(secret),

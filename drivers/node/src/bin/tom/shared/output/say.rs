@@ -1,6 +1,6 @@
 //! Output: errors, notes, and what states mean.
 
-use std::io::{self, Write};
+use std::io::{self, BufRead, Write};
 use std::str::FromStr;
 use std::sync::OnceLock;
 use std::sync::atomic::AtomicBool;
@@ -14,10 +14,12 @@ use tom::api::{Code, Hex};
 pub(crate) use tom::conversation::meaning;
 use tom::local_api::Failure;
 pub(crate) use tom::terminal::printable;
+use tom::terminal::steers_terminal;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::prelude::*;
 
 use crate::shared::control::add_fields;
+use crate::shared::system::input;
 use crate::shared::{COULD_NOT, DONE, WRONG_INPUT, WrongInput};
 
 /// What becomes of a message that is not proven delivered when a command ends.
@@ -52,6 +54,7 @@ pub(crate) fn leave_stdout() {
 
 /// Prints a line to stdout.
 pub(crate) fn write(text: impl std::fmt::Display) -> Result<(), Unprinted> {
+    let text = for_output(text);
     if IS_STDOUT_TAKEN.load(Relaxed) {
         return writeln!(io::stderr(), "{text}").map_err(Unprinted);
     }
@@ -59,6 +62,32 @@ pub(crate) fn write(text: impl std::fmt::Display) -> Result<(), Unprinted> {
     writeln!(out, "{text}")
         .and_then(|()| out.flush())
         .map_err(Unprinted)
+}
+
+/// All that is printed passes through here, so no JSON can control a terminal.
+fn for_output(text: impl std::fmt::Display) -> String {
+    if IS_JSON.load(Relaxed) {
+        escaped(text.to_string())
+    } else {
+        text.to_string()
+    }
+}
+
+/// Escapes what JSON allows in a string, but a terminal obeys or a program takes for a line's end. It parses as before.
+pub(crate) fn escaped(json: String) -> String {
+    const DELETE: char = '\x7f';
+    if json.is_ascii() && !json.contains(DELETE) {
+        return json;
+    }
+    let mut escaped = String::with_capacity(json.len());
+    for c in json.chars() {
+        if c >= DELETE && (steers_terminal(c) || matches!(c, '\u{2028}' | '\u{2029}')) {
+            escaped += &format!("\\u{:04x}", u32::from(c));
+        } else {
+            escaped.push(c);
+        }
+    }
+    escaped
 }
 
 enum Printed {
@@ -142,16 +171,16 @@ pub(crate) fn aside(text: impl std::fmt::Display) {
     }
 }
 
-/// Prints a line to stderr as it is, if that is possible.
+/// Prints a line to stderr, if that is possible.
 pub(crate) fn to_stderr(text: impl std::fmt::Display) {
-    let _never_fails = Log.write(format!("{text}\n").as_bytes());
+    let _never_fails = Log.write((for_output(text) + "\n").as_bytes());
 }
 
 /// Anything but a yes is a no.
 pub(crate) fn ask(question: &str) -> io::Result<bool> {
     to_stderr(question);
     let mut answer = String::new();
-    io::stdin().read_line(&mut answer)?;
+    input::bounded(io::stdin().lock(), |stdin| stdin.read_line(&mut answer))?;
     Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
 }
 

@@ -1,6 +1,7 @@
-//! Signals, child processes and sockets.
+//! Signals, child processes, sockets and input.
 
 pub(crate) mod ending;
+pub(crate) mod input;
 #[cfg(feature = "cli")]
 pub(crate) mod listener;
 pub(crate) mod open_files;

@@ -153,7 +153,9 @@ impl Passphrase {
 /// What follows that line need not be text.
 fn read_line(source: impl Read) -> io::Result<Zeroizing<String>> {
     let mut line = Zeroizing::new(String::new());
-    BufReader::new(tom_host::text::reader(source)).read_line(&mut line)?;
+    crate::shared::system::input::bounded(source, |source| {
+        BufReader::new(tom_host::text::reader(source)).read_line(&mut line)
+    })?;
     Ok(line)
 }
 

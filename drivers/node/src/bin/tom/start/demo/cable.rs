@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::UdpSocket;
 use tokio::process::{Child as Process, ChildStdin, Command};
 
@@ -65,12 +65,15 @@ impl Cable {
     }
 }
 
+/// More than an address and a port take.
+const MAX_INPUT: u64 = 1_024;
+
 /// The process itself: prints its near end, reads its far end from stdin, ends with stdin.
 pub(crate) async fn run() -> anyhow::Result<u8> {
     ending::die_with_parent();
     let near = Arc::new(UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).await?);
     say::line(near.local_addr()?);
-    let mut lines = BufReader::new(tokio::io::stdin()).lines();
+    let mut lines = BufReader::new(tokio::io::stdin().take(MAX_INPUT)).lines();
     let Some(target) = lines.next_line().await? else {
         return Ok(DONE);
     };
