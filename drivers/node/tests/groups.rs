@@ -92,6 +92,15 @@ fn a_post_is_not_delivered_before_its_proof_and_survives_its_author_being_killed
         code == 3 && out.starts_with("not yet  ben\n") && !out.contains("delivered"),
         "{out}"
     );
+    let id = out
+        .split("post ")
+        .nth(1)
+        .unwrap()
+        .split(' ')
+        .next()
+        .unwrap();
+    let (code, out, _) = ann.dir.run(&["--json", "group", "proofs", "club", id]);
+    assert!(code == 3 && out.contains(r#""code":"unproven""#), "{out}");
     let Person { node, dir } = ann;
     drop(node);
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::json;
 use tokio::time::{Instant, sleep_until};
-use tom::api::{GroupState, request};
+use tom::api::{Code, GroupState, request};
 
 use super::gone;
 use super::screen::{Screen, Typed};
@@ -70,7 +70,7 @@ pub(super) async fn run(common: &Common, given: &str, wait: Duration) -> anyhow:
     let unproven = chat.open.len() + chat.lost;
     screen.close(lines);
     if unproven > 0 && common.json {
-        say::line(json!({ "lines": lines, "unproven": unproven }));
+        say::line(json!({ "lines": lines, "unproven": unproven, "code": Code::Unproven }));
     } else if unproven > 0 {
         say::line(format_args!(
             "{unproven} of {lines} lines not proven by every member"

@@ -24,7 +24,7 @@ use anyhow::anyhow;
 use clap::Args;
 use serde_json::json;
 use tokio::time::{Instant, MissedTickBehavior};
-use tom::api::request;
+use tom::api::{Code, request};
 use tom_host::duration;
 
 use super::conversation::{Change, Line, Lines, Progress, Update};
@@ -273,10 +273,7 @@ fn progress(screen: &Screen, line: &Line) -> String {
 
 fn gone() -> anyhow::Error {
     let why = "the node has ended, and this chat with it; start it again with `tom node`";
-    anyhow!(tom::local_api::Failure::new(
-        tom::api::Code::NodeStopped,
-        why
-    ))
+    anyhow!(tom::local_api::Failure::new(Code::NodeStopped, why))
 }
 
 /// On exit, lists the unproven lines and says what will happen to them.
@@ -286,7 +283,7 @@ fn sum_up(json: bool, screen: &Screen, lines: &Lines, afterwards: Option<&str>) 
         return DONE;
     }
     if json {
-        say::line(json!({ "lines": lines.sent, "unproven": unproven }));
+        say::line(json!({ "lines": lines.sent, "unproven": unproven, "code": Code::Unproven }));
         return NOT_PROVEN;
     }
     let notice = |line| format!("  not proven delivered: {}", progress(screen, line));

@@ -8,7 +8,7 @@ use clap::Args;
 use serde_json::json;
 use tokio::time::Instant;
 use tom::api::reply::{Post, Proof};
-use tom::api::{Event, Hex, request};
+use tom::api::{Code, Event, Hex, request};
 use tom_host::duration;
 
 use super::named::{Group, GroupArg};
@@ -16,7 +16,7 @@ use super::read::Cursor;
 use crate::conversations::conversation::is_proven_by_all;
 use crate::messages::transfer;
 use crate::shared::control::changes::Changes;
-use crate::shared::control::{Answer, patience};
+use crate::shared::control::{Answer, add_fields, patience};
 use crate::shared::host::restart;
 use crate::shared::output::say;
 use crate::shared::people::who;
@@ -133,7 +133,7 @@ async fn post_file(
 
 pub(super) async fn proofs(common: &Common, args: ProofsArgs) -> anyhow::Result<u8> {
     let mut group = args.group.open(common).await?;
-    let is_expired = !common.json && has_expired(&mut group, &args.post).await;
+    let is_expired = has_expired(&mut group, &args.post).await;
     report(common, group, &args.post, args.wait, is_expired).await
 }
 
@@ -182,9 +182,17 @@ async fn report(
         say::note(json!({ "node": "stopped" }), say::NODE_STOPPED);
     }
     if common.json {
-        say::line(
-            json!({ "group": group.id, "id": post, "delivered": delivered, "proofs": proofs }),
-        );
+        let mut outcome =
+            json!({ "group": group.id, "id": post, "delivered": delivered, "proofs": proofs });
+        if !delivered {
+            let code = if is_expired {
+                Code::Expired
+            } else {
+                Code::Unproven
+            };
+            add_fields(&mut outcome, json!({ "code": code }));
+        }
+        say::line(outcome);
         return Ok(code);
     }
     for proof in &proofs {

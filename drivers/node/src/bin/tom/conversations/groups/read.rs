@@ -221,7 +221,10 @@ pub(super) async fn get(common: &Common, args: GetArgs) -> anyhow::Result<u8> {
     let fetch = |id| request::FetchFile::new(id, post.id.clone(), into).rename(args.rename);
     let fetched = tokio::select! {
         fetched = patience::explain(&reason, group.ask(fetch)) => fetched,
-        () = ending::requested(false) => return Ok(NOT_PROVEN),
+        () = ending::requested(false) => {
+            transfer::say_unfinished("run this again to get the file");
+            return Ok(NOT_PROVEN);
+        }
     };
     let advice = ". With --rename it gets another name instead";
     let fetched = fetched.map_err(|error| say::advise(error, Code::NameTaken, advice))?;

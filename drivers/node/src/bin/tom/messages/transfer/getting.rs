@@ -219,7 +219,7 @@ impl Getter<'_> {
         if code == DONE && announced > self.left_out.len() {
             let text =
                 format!("{announced} more are announced, but not offered yet; run this again");
-            say::note(json!({ "more": announced }), &text);
+            say::note(json!({ "more": announced, "code": Code::Unproven }), &text);
             return Ok(NOT_PROVEN);
         }
         Ok(code)

@@ -20,6 +20,7 @@ use std::time::Duration;
 
 use anyhow::bail;
 use indicatif::DecimalBytes;
+use serde_json::json;
 use tom::api::from_json::Named;
 use tom::api::reply::Transfer;
 use tom::api::{Code, TransferState};
@@ -131,6 +132,12 @@ pub(crate) fn begun_in(path: Option<&str>, done: u64) -> Option<&str> {
     (done > 0).then_some(folder)
 }
 
+/// Says that the command was interrupted before the end of a transfer, and what becomes of that.
+pub(crate) fn say_unfinished(afterwards: &str) {
+    let text = format!("not finished; {afterwards}");
+    say::note(json!({ "code": Code::Unproven }), &text);
+}
+
 /// Runs a command's work, and then ends its own node, if it has one.
 async fn finish(
     host: Host,
@@ -139,7 +146,7 @@ async fn finish(
     let result = tokio::select! {
         result = work(&host) => result,
         () = ending::requested(false) => {
-            say::aside(format_args!("tom: not finished; {}", host.afterwards()));
+            say_unfinished(host.afterwards());
             host.end().await;
             return Ok(NOT_PROVEN);
         }

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use anyhow::anyhow;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
 use tokio::time::Instant;
 use tom::api::from_json::Named;
 use tom::api::reply::Transfer;
-use tom::api::{TransferState, request};
+use tom::api::{Code, TransferState, request};
+use tom::local_api::Failure;
 
 use super::session::Session;
 use super::{describe, is_under_way};
@@ -105,7 +105,8 @@ impl Watch {
             let Some(present) = all.iter().find(|other| other.id == before.id) else {
                 self.transfers.remove(at);
                 let what = describe(&before);
-                return Err(anyhow!("{what} has not moved for a day, and is given up"));
+                let text = format!("{what} has not moved for a day, and is given up");
+                return Err(Failure::new(Code::Expired, text).into());
             };
             self.show_news(Some(&before), present);
             self.transfers[at] = present.clone();
