@@ -102,6 +102,25 @@ fn the_readme_leads_to_a_message_by_name_and_the_nodes_say_what_happens() {
 }
 
 #[test]
+fn a_node_does_not_announce_a_blocked_key() {
+    let ann = Window::open(&["--no-lan"]);
+    let [eve, ben] = ["eve", "ben"].map(Dir::new);
+    ok(&ann.dir, &["name", "Eve", &ok(&eve, &["id"])]);
+    ok(&ann.dir, &["name", "Ben", &ok(&ben, &["id"])]);
+    ok(&ann.dir, &["block", "Eve"]);
+    let own = status(&ann.dir);
+    let text = |key: &str| own[key].as_str().unwrap();
+    let peer = format!("{}@{}", text("address"), text("listen"));
+    let flags = [&LOCAL[..], &["--no-lan", "--peer", &peer]].concat();
+    let _eve = Node::start(&eve, &flags);
+    ann.wait_for("joined");
+    let _ben = Node::start(&ben, &flags);
+    ann.wait_for("Ben is here");
+    let screen = std::fs::read_to_string(ann.dir.path().join("screen")).unwrap();
+    assert!(!screen.contains("Eve"), "{screen}");
+}
+
+#[test]
 fn no_line_of_a_message_passes_for_another_senders_in_a_pipe() {
     let [a, b] = ["a", "b"].map(Dir::new);
     let reader = Node::start(&a, &LOCAL);

@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use tokio::time::Instant;
+use tom::api::request;
 use tom::{Address, Client};
 
 use crate::shared::output::say;
-use crate::shared::people::who::Directory;
+use crate::shared::people::who::{Directory, RETIRED};
 
 /// How often it looks at the node.
 const LOOK: Duration = Duration::from_secs(1);
@@ -62,7 +63,10 @@ pub(crate) async fn run(client: Client, dir: PathBuf, joins: bool) {
         if now != linked
             && let Ok(people) = people(&client, &dir).await
         {
-            for change in changes(&linked, &now, &people) {
+            // A router's node may keep no such list.
+            let blocked = client.request(request::Blocked::new()).await;
+            let blocked = blocked.iter().flatten().map(|it| it.0).collect();
+            for change in changes(&linked, &now, &blocked, &people) {
                 if let Some(line) = allowance.admit(Instant::now(), change) {
                     say::line(line);
                 }
@@ -88,7 +92,12 @@ async fn people(client: &Client, dir: &Path) -> anyhow::Result<Directory> {
     )
 }
 
-fn changes(before: &BTreeSet<Address>, now: &BTreeSet<Address>, people: &Directory) -> Vec<String> {
+fn changes(
+    before: &BTreeSet<Address>,
+    now: &BTreeSet<Address>,
+    blocked: &BTreeSet<Address>,
+    people: &Directory,
+) -> Vec<String> {
     let mut lines = Vec::new();
     if before.is_empty() {
         lines.push("joined; `tom peers` shows who is there".into());
@@ -99,6 +108,10 @@ fn changes(before: &BTreeSet<Address>, now: &BTreeSet<Address>, people: &Directo
             continue;
         }
         let name = people.name(&address);
+        // A key that is shut out may still relay, but nobody can talk with it.
+        if blocked.contains(peer) || name.ends_with(RETIRED) {
+            continue;
+        }
         // The command may be pasted into a shell, and the name is somebody else's text.
         let plain = &crate::shared::people::who::without_suffix(&name);
         let is_word = !plain.starts_with('-')
