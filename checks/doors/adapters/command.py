@@ -92,7 +92,7 @@ class Command(TomNode):
         return str(self._run("listen", "--count=1")[-1]["id"])
 
     def fail(self) -> None:
-        """The job of `tom listen` is to print. `tom bot` would answer with the failure, which settles the message."""
+        """The job of `tom listen` is to print."""
         with open("/dev/full", "wb") as full, self.log.open("ab") as log:
             ended = subprocess.run(self._words("listen", "--count=1"), stdout=full, stderr=log, timeout=PATIENCE_S)
         expect("the exit code of `tom listen`", ended.returncode, 1)

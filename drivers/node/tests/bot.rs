@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::common::{status, tom, wait_for, wait_for_link};
+use crate::common::{tom, wait_for, wait_for_link};
 use crate::services::{Person, Running, is_running, pair};
 
 fn bot(owner: &Person, args: &[&str]) -> Running {
@@ -48,10 +48,10 @@ fn a_command_gets_the_text_on_stdin_and_only_from_those_allowed() {
 }
 
 #[test]
-fn a_command_that_hangs_floods_or_fails_is_reported_and_the_bot_goes_on() {
+fn a_command_that_hangs_floods_or_fails_is_reported_and_its_message_stays() {
     let (ann, ben) = pair();
     let script = "case $(head -c 4) in hang) exec sleep 60;; pour) exec yes;; fail) exit 7;; *) echo fine;; esac";
-    let _bot = bot(
+    let mut bot = bot(
         &ben,
         &["--anybody", "--timeout", "5", "--", "sh", "-c", script],
     );
@@ -64,6 +64,10 @@ fn a_command_that_hangs_floods_or_fails_is_reported_and_the_bot_goes_on() {
         let answer = answer(&ann, &ben, text);
         assert!(answer.as_str().unwrap().contains(words), "{answer}");
     }
+    bot.terminate();
+    assert_eq!(bot.exit_code(), Some(0));
+    ann.sends(&ben, ["last"]);
+    assert_eq!(ben.takes(4), ["hang", "pour", "fail", "last"]);
 }
 
 #[test]
@@ -77,7 +81,7 @@ fn a_command_that_takes_too_long_ends_with_its_children() {
     );
     assert_eq!(
         answer(&ann, &ben, "go"),
-        "tom bot: the command took more than 3 s"
+        "tom bot: the command took more than 3 s; the message stays in the inbox, and may run again"
     );
     let child = std::fs::read_to_string(ben.dir.path().join("child")).unwrap();
     wait_for("the child's end", || !is_running(child.trim()));
@@ -117,16 +121,22 @@ fn a_program_that_is_missing_ends_the_bot_and_loses_no_message() {
 }
 
 #[test]
-fn two_bots_stop_answering_each_other() {
+fn messages_beyond_a_senders_answers_of_a_minute_stay_and_hold_up_nobody() {
     let (ann, ben) = pair();
-    let (_anns, bens) = (bot(&ann, &[]), bot(&ben, &[]));
-    ann.ok(&["send", "--wait", "60", "ben", "ping"]);
-    let outcomes = std::iter::from_fn(|| bens.next());
-    let answers = outcomes.take_while(|line| line["outcome"] == "answered");
-    assert_eq!(answers.take(100).count(), 60);
-    wait_for("the last proof", || {
-        status(&ann.dir)["counters"]["delivered"] == 61
-    });
+    let cat = Person::new("cat", &["--seed", &ben.node.peer]);
+    let texts: Vec<String> = (0..400).map(|number| number.to_string()).collect();
+    ann.sends(&ben, texts.clone());
+    let mut bot = bot(&ben, &[]);
+    assert_eq!(answer(&cat, &ben, "me too"), "me too");
+    bot.terminate();
+    assert_eq!(bot.exit_code(), Some(0));
+    let outcomes = std::iter::from_fn(|| bot.next());
+    let answered = outcomes
+        .filter(|it| it["from"] == ann.node.address())
+        .count();
+    // On a slow machine, the next minute may have begun.
+    assert!(answered <= 120, "{answered}");
+    assert_eq!(ben.takes(400 - answered), texts[answered..]);
 }
 
 #[test]

@@ -3,11 +3,10 @@
 mod everyday;
 
 use rustix::process::{Pid, Signal, kill_process};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::chat::terminal::Terminal;
 use crate::common::{SOMEBODY, status, wait_for, wait_for_link};
-use crate::local_api::Api;
 use crate::services::{Person, pair};
 
 fn window(person: &Person, flags: &[&str]) -> Option<Terminal> {
@@ -43,14 +42,7 @@ fn says(from: &Person, to: &Person, text: &str) {
 
 /// Sends 300 messages, and waits for their proofs.
 fn floods(from: &Person, to: &Person) {
-    let mut api = Api::unix(&from.dir);
-    for _ in 0..300 {
-        let answer = api.ask(json!({ "do": "submit", "to": to.node.address(), "hex": "2e" }));
-        assert!(answer["error"].is_null(), "{answer}");
-    }
-    wait_for("their proofs", || {
-        api.ask(json!({ "do": "outbox" })) == json!([])
-    });
+    from.sends(to, ["."; 300]);
 }
 
 fn heard(person: &Person) -> Value {
@@ -206,17 +198,38 @@ fn without_a_history_an_unread_message_outlasts_a_closed_terminal() {
 }
 
 #[test]
-fn without_a_history_a_strangers_unread_messages_hold_up_nobody() {
+fn without_a_history_a_strangers_unread_messages_stay_and_hold_up_nobody() {
     let (ann, ben) = pair();
     let Some(ui) = window(&ann, &["--no-history"]) else {
         return;
     };
     let cat = Person::new("cat", &["--seed", &ann.node.peer]);
     floods(&cat, &ann);
-    ui.sees(&["(300)"]);
+    ui.sees(&["(32)"]);
     says(&ben, &ann, "from a friend");
     ui.sees(&["ben", "(1)"]);
     assert!(ui.quits().contains("ben: from a friend"));
+    assert_eq!(ann.takes(300), ["."; 300]);
+}
+
+#[test]
+fn a_strangers_messages_without_room_wait_in_the_node_until_others_are_read() {
+    let (ann, ben) = pair();
+    let cat = Person::new("cat", &["--seed", &ann.node.peer]);
+    let long = |number| format!("{} number {number}.", "x ".repeat(30_000));
+    cat.sends(&ann, (1..=8).map(long));
+    let Some(ui) = window(&ann, &[]) else { return };
+    ui.sees(&["(5)"]);
+    ui.sees(&["new messages wait in the node"]);
+    ben.sends(&ann, [b"caf\xe9"]);
+    ui.sees(&["ben", "(1)"]);
+    ui.press("Tab");
+    ui.sees(&["(hex) 636166e9"]);
+    ui.press("Tab");
+    ui.sees(&["8."]);
+    ui.quits();
+    let history = std::fs::read_to_string(ann.dir.path().join("history")).unwrap();
+    assert!((1..=8).all(|number| history.contains(&long(number))));
     assert_eq!(status(&ann.dir)["waiting"], 0);
 }
 

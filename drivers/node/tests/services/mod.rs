@@ -20,6 +20,7 @@ use serde_json::{Value, json};
 use tom::api::Hex;
 
 use crate::common::{Dir, LOCAL, Node, tom, wait_for_link};
+use crate::local_api::Api;
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -49,6 +50,26 @@ impl Person {
         let (code, out, err) = self.dir.run(args);
         assert_eq!(code, 0, "{args:?}: {err}");
         out.trim_end().to_owned()
+    }
+
+    /// Sends these messages, and waits for their proofs.
+    pub(crate) fn sends(&self, to: &Self, messages: impl IntoIterator<Item = impl Into<Vec<u8>>>) {
+        let mut api = Api::unix(&self.dir);
+        for bytes in messages {
+            let hex = Hex(bytes.into());
+            let answer = api.ask(json!({ "do": "submit", "to": to.node.address(), "hex": hex }));
+            assert!(answer["error"].is_null(), "{answer}");
+        }
+        crate::common::wait_for("their proofs", || {
+            api.ask(json!({ "do": "outbox" })) == json!([])
+        });
+    }
+
+    /// Takes so many messages out of the inbox, and returns their texts.
+    pub(crate) fn takes(&self, count: usize) -> Vec<String> {
+        let listen = self.start(&["listen", "--count", &count.to_string()]);
+        let text = |message: Value| message["text"].as_str().unwrap().to_owned();
+        std::iter::from_fn(|| listen.next()).map(text).collect()
     }
 
     /// Runs a command that has to fail with this code and these words.
@@ -120,7 +141,7 @@ impl Running {
         Self::of(command)
     }
 
-    fn of(mut command: Command) -> Self {
+    pub(crate) fn of(mut command: Command) -> Self {
         let mut process = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -144,7 +165,7 @@ impl Running {
     }
 
     /// Asks it to end, as a service manager does.
-    fn terminate(&self) {
+    pub(crate) fn terminate(&self) {
         terminate(&self.process);
     }
 

@@ -9,3 +9,12 @@ pub(crate) mod ui;
 pub(crate) mod web;
 
 pub(crate) use tom::conversation;
+
+/// The entry of an incoming message. Showing it confirms it, so bytes that are no text follow in hexadecimal.
+fn received(message: &tom::local_api::answers::Message) -> conversation::Entry {
+    let mut entry = conversation::Entry::received(message);
+    if message.text.is_none() {
+        entry.text += &format!(" (hex) {}", message.hex);
+    }
+    entry
+}

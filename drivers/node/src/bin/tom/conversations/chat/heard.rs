@@ -7,6 +7,7 @@ use anyhow::anyhow;
 use super::screen::Screen;
 use super::{Host, Who, gone, say};
 use crate::conversations::conversation::Entry;
+use crate::conversations::received;
 use crate::shared::output::text;
 use crate::shared::people::who::with_verified;
 
@@ -34,7 +35,7 @@ pub(super) async fn listen(
         }
         has_heard.store(true, Ordering::Relaxed);
         let with_text = messages.iter().filter(|message| !message.is_trace());
-        let entries: Vec<Entry> = with_text.map(|message| Entry::received(message)).collect();
+        let entries: Vec<Entry> = with_text.map(|message| received(message)).collect();
         let lines: Vec<String> = if json {
             let objects = messages.iter().map(|message| message.json.clone());
             let objects = objects.map(|object| with_verified(object, who.is_verified));

@@ -50,6 +50,7 @@ impl Model<'_> {
                 let (_, about_invites) =
                     crate::shared::open_invites::block(&mut node, address).await?;
                 self.history.forget(&self.view.open);
+                self.blocked.insert(self.view.open.clone());
                 self.open(String::new());
                 return Ok(match about_invites {
                     Some(text) => format!("blocked; {text}"),

@@ -140,14 +140,7 @@ fn status(model: &Model<'_>) -> String {
     } else {
         ""
     };
-    let dropped = match model.dropped {
-        0 => String::new(),
-        count => format!(" · {count} unread dropped"),
-    };
-    format!(
-        " {name} · role: {} · {links}{disk}{history}{dropped}",
-        status.role
-    )
+    format!(" {name} · role: {} · {links}{disk}{history}", status.role)
 }
 
 fn title(model: &Model<'_>) -> String {

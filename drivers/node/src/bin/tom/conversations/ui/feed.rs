@@ -57,19 +57,19 @@ impl<'a> Feed<'a> {
         matches!(self, Self::Open(_))
     }
 
-    pub(super) fn is_full(&self) -> bool {
-        matches!(self, Self::Open(open) if open.inbox.is_full())
+    pub(super) fn is_full(&self, model: &Model<'_>) -> bool {
+        matches!(self, Self::Open(open) if open.inbox.is_full(model))
     }
 
     /// Safe to cancel.
-    pub(super) async fn next(&mut self, takes_messages: bool) -> anyhow::Result<Arrival> {
+    pub(super) async fn next(&mut self) -> anyhow::Result<Arrival> {
         let open = match self {
             Self::Open(open) => &mut **open,
             Self::Lost(back) => return Ok(Arrival::Node(back.await)),
         };
         tokio::select! {
             event = open.events.next_event() => Ok(Arrival::Event(event?.context(say::node_stopped())?)),
-            messages = open.inbox.next(), if takes_messages => messages.map(Arrival::Messages),
+            messages = open.inbox.next() => messages.map(Arrival::Messages),
         }
     }
 
@@ -96,9 +96,9 @@ impl<'a> Feed<'a> {
     }
 
     /// Call it once the history is saved.
-    pub(super) async fn confirm(&mut self, model: &Model<'_>) -> anyhow::Result<()> {
+    pub(super) async fn settle(&mut self, model: &Model<'_>) -> anyhow::Result<()> {
         match self {
-            Self::Open(open) => open.inbox.confirm(model).await,
+            Self::Open(open) => open.inbox.settle(model).await,
             Self::Lost(_) => Ok(()),
         }
     }

@@ -11,7 +11,7 @@ use jiff::Timestamp;
 
 use crate::conversations::conversation::{Entry, Key};
 
-/// The room for all entries, and the part of it that strangers may take.
+/// The room for all entries, and the part of it that those of strangers may take once they are read.
 const MAX_BYTES: usize = 8_000_000;
 const MAX_BYTES_OF_STRANGERS: usize = 1_000_000;
 /// What an entry counts for besides its text, and each of its proofs.
@@ -22,10 +22,10 @@ const MAX_TRIMMED_POSTS: usize = 10_000;
 const TRIMMED_POST_SECS: i64 = 2 * 24 * 3_600;
 
 /// What an entry means for the room in the history.
-trait InHistory {
+pub(super) trait InHistory {
     fn shows_answer(&self) -> bool;
     fn weight(&self) -> usize;
-    fn must_stay(&self, strangers: &BTreeSet<String>) -> bool;
+    fn must_stay(&self) -> bool;
 }
 
 impl InHistory for Entry {
@@ -37,9 +37,10 @@ impl InHistory for Entry {
         OVERHEAD + self.text.len() + PROOF * self.proofs.len()
     }
 
-    /// A contact's unread message is nowhere else. The node still has a post.
-    fn must_stay(&self, strangers: &BTreeSet<String>) -> bool {
-        self.unread && self.author == self.chat && !strangers.contains(&self.chat)
+    /// An unread message or post does not come again. The offer of a file does.
+    fn must_stay(&self) -> bool {
+        let is_offer = self.author == self.chat && !self.file.is_null();
+        self.unread && !is_offer
     }
 }
 
@@ -188,12 +189,21 @@ impl History {
         is_answered.into_keys()
     }
 
+    /// Whether the user has written in this conversation.
+    pub(super) fn is_answered(&self, chat: &str) -> bool {
+        let last = self.entries.iter().rfind(|entry| entry.chat == chat);
+        last.is_some_and(Entry::shows_answer)
+    }
+
+    /// Whether it has this entry, or has had it.
+    pub(super) fn knows(&self, key: &Key) -> bool {
+        self.get(key).is_some() || self.trimmed_posts.iter().any(|post| post.is(key))
+    }
+
     /// Ignores a repeat.
     pub(super) fn add(&mut self, mut entry: Entry) {
-        let key = entry.key();
-        if self.get(&key).is_none() && !self.trimmed_posts.iter().any(|post| post.is(&key)) {
-            let last = self.entries.iter().rfind(|other| other.chat == entry.chat);
-            entry.follows_own = last.is_some_and(Entry::shows_answer);
+        if !self.knows(&entry.key()) {
+            entry.follows_own = self.is_answered(&entry.chat);
             self.unsaved += &line(&entry);
             self.entries.push(entry);
         }
@@ -221,28 +231,19 @@ impl History {
         self.needs_rewrite = true;
     }
 
-    /// Whether so much of contacts is unread that further messages should stay with the node.
-    pub(super) fn is_crowded(&self, strangers: &BTreeSet<String>) -> bool {
-        self.weight_that_stays(strangers) >= MAX_BYTES / 2
-    }
-
-    fn weight_that_stays(&self, strangers: &BTreeSet<String>) -> usize {
-        let entries = self.entries.iter();
-        let staying = entries.filter(|entry| entry.must_stay(strangers));
-        staying.map(Entry::weight).sum()
-    }
-
     /// Drops the oldest entries of the longest conversations, until strangers and all together are within their room.
-    /// Returns how many of them were unread.
-    pub(super) fn trim(&mut self, strangers: &BTreeSet<String>) -> usize {
-        let is_of_stranger = |entry: &Entry| strangers.contains(&entry.chat);
-        let room = MAX_BYTES.saturating_sub(self.weight_that_stays(strangers));
-        self.shrink(MAX_BYTES_OF_STRANGERS, is_of_stranger)
-            + self.shrink(room, |entry| !entry.must_stay(strangers))
+    /// What must stay is bounded by the [`Room`](super::room::Room).
+    pub(super) fn trim(&mut self, strangers: &BTreeSet<String>) {
+        let staying = self.entries.iter().filter(|entry| entry.must_stay());
+        let room = MAX_BYTES.saturating_sub(staying.map(Entry::weight).sum());
+        self.shrink(MAX_BYTES_OF_STRANGERS, |entry| {
+            !entry.must_stay() && strangers.contains(&entry.chat)
+        });
+        self.shrink(room, |entry| !entry.must_stay());
     }
 
-    /// Trims the entries that `counts` chooses until they fit the room. Returns how many of those dropped were unread.
-    fn shrink(&mut self, room: usize, counts: impl Fn(&Entry) -> bool) -> usize {
+    /// Trims the entries that `counts` chooses until they fit the room.
+    fn shrink(&mut self, room: usize, counts: impl Fn(&Entry) -> bool) {
         let mut chats = BTreeMap::<&str, (usize, VecDeque<usize>)>::new();
         for (place, entry) in self
             .entries
@@ -269,7 +270,6 @@ impl History {
         let is_dropped =
             |_: &mut Entry| places.next().is_some_and(|place| dropped.contains(&place));
         let dropped: Vec<_> = self.entries.extract_if(.., is_dropped).collect();
-        let unread = dropped.iter().filter(|entry| entry.unread).count();
         for entry in dropped {
             let rest = Entry {
                 chat: entry.chat,
@@ -283,7 +283,6 @@ impl History {
             self.unsaved += &line(&rest);
             self.remember_trimmed(rest);
         }
-        unread
     }
 
     /// Keeps a trimmed post from being added again while the node still has it.

@@ -1,24 +1,23 @@
 //! The messages that the node hands over, and when it may forget them.
 
-use std::collections::VecDeque;
+use std::collections::BTreeSet;
 
-use anyhow::ensure;
 use tom::api::request::SlowStrangers;
 use tom::local_api::answers::Message;
 
 use super::model::Model;
 use crate::conversations::conversation::Key;
-use crate::shared::control::{Answer, Connection, Request};
+use crate::conversations::received;
+use crate::shared::control::{Answer, Request, taken};
+use crate::shared::host::listener::{Listener, WINDOW};
 use crate::shared::output::say;
 
-const MAX_UNCONFIRMED: usize = 256;
-/// When that many are held, this many of the oldest of strangers give way.
-const MAY_GIVE_WAY: usize = MAX_UNCONFIRMED / 4;
-
 pub(super) struct Inbox {
-    node: Connection,
-    /// Oldest first.
-    unconfirmed: VecDeque<Key>,
+    listener: Listener,
+    /// Those that the window has taken, oldest first.
+    unconfirmed: Vec<Key>,
+    /// The senders for whose last message there was no room, and who are not paused yet.
+    refused: BTreeSet<String>,
 }
 
 impl Inbox {
@@ -27,69 +26,88 @@ impl Inbox {
         // A person has to read what this program takes.
         let count_taken = SlowStrangers::new(true).taken(true).only_taken(true);
         let _a_node_without_ports_refuses = node.call(count_taken).await;
-        if node.listen(None, MAX_UNCONFIRMED).await? {
+        let (listener, has_rival) = Listener::open(node, None).await?;
+        if has_rival {
             model.complain(say::OTHER_LISTENER);
         }
         Ok(Self {
-            node,
-            unconfirmed: VecDeque::new(),
+            listener,
+            unconfirmed: Vec::new(),
+            refused: BTreeSet::new(),
         })
     }
 
     /// Safe to cancel.
     pub(super) async fn next(&mut self) -> anyhow::Result<Vec<Answer<Message>>> {
-        let messages = self.node.next_messages().await?;
-        ensure!(!messages.is_empty(), say::node_stopped());
-        Ok(messages)
+        self.listener.next().await
     }
 
+    /// Adds the messages that have room to the history. Call [`Self::settle`] before the next ones.
     pub(super) fn receive(&mut self, model: &mut Model<'_>, messages: &[Answer<Message>]) {
-        let keys = messages.iter().map(|message| model.receive(message));
-        self.unconfirmed.extend(keys);
+        let mut room = model.room();
+        for message in messages {
+            let mut entry = received(message);
+            let key = entry.key();
+            if !message.is_trace() && model.history.get(&key).is_none() {
+                if !model.admits(&room, &key.chat) {
+                    self.refused.insert(key.chat);
+                    continue;
+                }
+                entry.note_arrival(message);
+                room.count(&entry, model.kind(&key.chat));
+                model.history.add(entry);
+            }
+            self.unconfirmed.push(key);
+        }
     }
 
-    pub(super) fn is_full(&self) -> bool {
-        self.unconfirmed.len() >= MAX_UNCONFIRMED
+    /// Whether messages wait in the node until the user has read others.
+    pub(super) fn is_full(&self, model: &Model<'_>) -> bool {
+        let mut paused = self.listener.paused();
+        self.unconfirmed.len() >= WINDOW || paused.any(|sender| !model.blocked.contains(sender))
     }
 
-    /// Call it once the history is saved. Without a history, an unread message stays with the node, since the terminal
-    /// may be closed at any time. Only a stranger's gives way, so that strangers cannot hold up the others.
-    pub(super) async fn confirm(&mut self, model: &Model<'_>) -> anyhow::Result<()> {
-        let is_only_in_memory = |key: &Key| {
-            !model.history.is_kept() && model.history.get(key).is_some_and(|entry| entry.unread)
-        };
-        let strangers = model.strangers();
-        let mut may_give_way = if self.is_full() { MAY_GIVE_WAY } else { 0 };
-        let mut oldest = 0;
-        let mut later = Vec::new();
-        for key in std::mem::take(&mut self.unconfirmed) {
-            let must_stay = is_only_in_memory(&key);
-            let gives_way = must_stay && may_give_way > 0 && strangers.contains(&key.chat);
-            may_give_way -= usize::from(gives_way);
-            if must_stay && !gives_way {
-                self.unconfirmed.push_back(key);
-            } else if self.unconfirmed.is_empty() {
-                oldest += 1;
-            } else {
-                later.push(Request::Taken {
-                    count: None,
-                    from: Some(key.author),
-                    id: Some(key.id),
-                    handled: false,
-                });
+    /// Call it once the history is saved.
+    pub(super) async fn settle(&mut self, model: &Model<'_>) -> anyhow::Result<()> {
+        self.confirm(model).await?;
+        let mut is_handed_back = false;
+        for sender in std::mem::take(&mut self.refused) {
+            is_handed_back |= self.listener.pause(model.host, &sender).await?;
+        }
+        let paused: Vec<String> = self.listener.paused().cloned().collect();
+        if !paused.is_empty() {
+            let room = model.room();
+            for sender in paused.iter().filter(|sender| model.admits(&room, sender)) {
+                is_handed_back |= self.listener.resume(model.host, sender).await?;
             }
         }
-        if oldest > 0 {
-            self.node.confirm(oldest).await?;
+        if is_handed_back {
+            // They come again, and the history knows them.
+            self.unconfirmed.clear();
         }
-        self.node.put_all(&later).await
+        Ok(())
+    }
+
+    /// Without a history, an unread message stays with the node, since the terminal may be closed at any time.
+    async fn confirm(&mut self, model: &Model<'_>) -> anyhow::Result<()> {
+        let is_safe = |key: &mut Key| {
+            model.history.is_kept() || !model.history.get(key).is_some_and(|entry| entry.unread)
+        };
+        let safe = self.unconfirmed.extract_if(.., is_safe);
+        let safe: Vec<Request> = safe.map(confirmation).collect();
+        self.listener.confirm(&safe).await
     }
 
     /// Leaves the unconfirmed messages with the node, unless the user has seen them all.
     pub(super) async fn close(mut self, are_all_seen: bool) {
-        if are_all_seen && !self.unconfirmed.is_empty() {
-            let _or_they_come_again = self.node.confirm(self.unconfirmed.len()).await;
+        if are_all_seen {
+            let seen: Vec<Request> = self.unconfirmed.into_iter().map(confirmation).collect();
+            let _or_they_come_again = self.listener.confirm(&seen).await;
         }
-        self.node.finish().await;
+        self.listener.finish().await;
     }
+}
+
+fn confirmation(key: Key) -> Request {
+    taken(key.author, key.id)
 }

@@ -7,6 +7,7 @@
 //! | `model` | what is known and chosen, and the list at the side |
 //! | `feed` | the connections to the node, and its restart |
 //! | `inbox` | incoming messages, and when the node may forget them |
+//! | `room` | how much may be unread |
 //! | `news` | what the node tells |
 //! | `keys` | what a key does |
 //! | `commands` | what a typed line does |
@@ -27,6 +28,7 @@ mod keys;
 mod model;
 mod news;
 mod paths;
+mod room;
 mod rows;
 
 use std::io::{self, IsTerminal};
@@ -59,10 +61,11 @@ const BATCH: usize = 64;
 #[derive(Debug, Args)]
 #[command(
     after_help = "F1 lists the keys and commands. Conversations are kept in the file `history` of the data directory, \
-                  encrypted only after `tom lock`. It holds 8 MB, of which strangers get 1 MB; then the longest conversation loses its \
-                  oldest messages, but never a contact's unread ones. `/history off` deletes it and keeps none from then on.\n\n\
+                  encrypted only after `tom lock`. It holds 8 MB; then the longest conversation loses the oldest \
+                  messages that you have read. While too much of a conversation is unread, its further messages wait in \
+                  the node. `/history off` deletes the file and keeps none from then on.\n\n\
                   Without a history, messages that were never on the screen are printed when you quit. If the terminal \
-                  is closed instead, they stay with the node, except the oldest of strangers once 256 are held."
+                  is closed instead, they stay with the node."
 )]
 pub(crate) struct UiArgs {
     /// Neither read nor write the history, this time
@@ -146,12 +149,11 @@ async fn show<'a>(
     let mut ended = ending::requested(false);
     let mut ticks = tokio::time::interval(REFRESH);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut is_crowded = model.history.is_crowded(&model.strangers());
     while !model.has_ended {
         let mut typed = Vec::new();
         let mut of_node = Ok(());
         tokio::select! {
-            arrival = feed.next(!is_crowded) => {
+            arrival = feed.next() => {
                 let is_event = matches!(arrival, Ok(Arrival::Event(_)));
                 of_node = async { feed.take(model, arrival?).await }.await;
                 if is_event && of_node.is_ok() {
@@ -178,13 +180,12 @@ async fn show<'a>(
         // A message is on disk before it is drawn, and so before its read receipt leaves.
         model.history.save()?;
         if of_node.is_ok() {
-            of_node = feed.confirm(model).await;
+            of_node = feed.settle(model).await;
         }
         if let Err(error) = of_node {
             feed.lose(model, &error).await;
         }
-        is_crowded = model.history.is_crowded(&model.strangers());
-        if (is_crowded || feed.is_full()) && model.notice.is_none() {
+        if model.notice.is_none() && (model.has_waiting_posts || feed.is_full(model)) {
             model
                 .complain("so much is unread that new messages wait in the node; /read makes room");
         }

@@ -13,9 +13,9 @@ use tom::local_api::status::Status;
 use tui_input::Input;
 
 use super::attention::Unread;
-use super::history::History;
+use super::history::{History, InHistory};
+use super::room::{Kind, Room};
 use crate::conversations::conversation::{Entry, Key, is_person};
-use crate::conversations::groups::read::Cursor;
 use crate::shared::Common;
 use crate::shared::control::{Answer, Call, patience};
 use crate::shared::host::Host;
@@ -23,7 +23,7 @@ use crate::shared::output::text::harmless;
 use crate::shared::people::who;
 use crate::shared::waiting::Announcer;
 
-/// The most rows for the newest requests, and for others who are present.
+/// The most rows for the newest requests, for older ones that are unread, and for others who are present.
 const MAX_STRANGERS: usize = 100;
 /// The most rows for contacts who have neither a name nor a conversation.
 const MAX_SILENT_CONTACTS: usize = 200;
@@ -85,12 +85,14 @@ pub(super) struct Model<'a> {
     pub(super) peers: Vec<KnownPeer>,
     /// The addresses of the node's contacts, without those that are blocked.
     pub(super) contacts: BTreeSet<String>,
+    pub(super) blocked: BTreeSet<String>,
     /// The retired addresses. `None` until the node has been asked.
     pub(super) retired: Option<BTreeSet<String>>,
     pub(super) announcer: Announcer,
     pub(super) groups: Vec<Group>,
     pub(super) transfers: Vec<Answer<Transfer>>,
-    pub(super) cursors: BTreeMap<String, Cursor>,
+    /// For each group, the place of the last post that the history has taken.
+    pub(super) places: BTreeMap<String, u64>,
     pub(super) view: View,
     /// One for each conversation, so that a line cannot go to the wrong one.
     pub(super) drafts: BTreeMap<String, Input>,
@@ -98,8 +100,8 @@ pub(super) struct Model<'a> {
     pub(super) notice: Option<(String, bool)>,
     /// Requests that take long. Each ends with a notice.
     pub(super) jobs: FuturesUnordered<LocalBoxFuture<'static, anyhow::Result<String>>>,
-    /// The unread entries that the history had no room for.
-    pub(super) dropped: usize,
+    /// A post waits in the node until the user has read others.
+    pub(super) has_waiting_posts: bool,
     pub(super) has_ended: bool,
 }
 
@@ -119,16 +121,17 @@ impl<'a> Model<'a> {
             node_problem: None,
             peers: Vec::new(),
             contacts: BTreeSet::new(),
+            blocked: BTreeSet::new(),
             retired: None,
             announcer: Announcer::new(Instant::now()),
             groups: Vec::new(),
             transfers: Vec::new(),
-            cursors: BTreeMap::new(),
+            places: BTreeMap::new(),
             view: View::default(),
             drafts: BTreeMap::new(),
             notice: None,
             jobs: FuturesUnordered::new(),
-            dropped: 0,
+            has_waiting_posts: false,
             has_ended: false,
         })
     }
@@ -173,6 +176,31 @@ impl<'a> Model<'a> {
 
     pub(super) fn is_contact(&self, address: &str) -> bool {
         self.contacts.contains(address) || self.people.petname(address).is_some()
+    }
+
+    pub(super) fn kind(&self, chat: &str) -> Kind {
+        if !is_person(chat) {
+            Kind::Group
+        } else if self.is_contact(chat) || self.history.is_answered(chat) {
+            Kind::Contact
+        } else {
+            Kind::Stranger
+        }
+    }
+
+    pub(super) fn room(&self) -> Room {
+        let mut room = Room::new(self.history.is_kept());
+        let mut kinds = BTreeMap::new();
+        for entry in self.history.entries().iter().filter(|it| it.must_stay()) {
+            let kind = kinds.entry(&entry.chat);
+            room.count(entry, *kind.or_insert_with(|| self.kind(&entry.chat)));
+        }
+        room
+    }
+
+    /// Whether the window takes one more entry of this conversation. After `/block`, the rest of a flood stays away.
+    pub(super) fn admits(&self, room: &Room, chat: &str) -> bool {
+        !self.blocked.contains(chat) && room.admits(chat, self.kind(chat))
     }
 
     pub(super) fn unread(&self) -> Unread {
@@ -282,11 +310,13 @@ impl<'a> Model<'a> {
         let strangers = self.strangers();
         let mut requests = BTreeSet::new();
         for Entry { chat, unread, .. } in self.history.entries().iter().rev() {
+            // What is unread takes up room, so it has to be within reach.
+            let most = MAX_STRANGERS * if *unread { 2 } else { 1 };
             let section = if !is_person(chat) {
                 Section::Groups
             } else if !strangers.contains(chat) {
                 Section::People
-            } else if requests.len() < MAX_STRANGERS || requests.contains(chat) {
+            } else if requests.len() < most || requests.contains(chat) {
                 requests.insert(chat);
                 Section::Requests
             } else {

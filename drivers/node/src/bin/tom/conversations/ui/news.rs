@@ -6,13 +6,12 @@ use anyhow::Context;
 use tokio::time::Instant;
 use tom::MessageState;
 use tom::api::{GroupState, Hex, Id, TransferState, request};
-use tom::local_api::answers::Message;
 
 use super::model::Model;
+use super::room::Kind;
 use crate::conversations::conversation::{
     DeliveryState, Entry, Key, Progress, Update, is_person, short_id,
 };
-use crate::conversations::groups::named::Group;
 use crate::shared::control::patience;
 use crate::shared::output::say;
 use crate::shared::people::who;
@@ -22,16 +21,6 @@ use crate::shared::waiting::{Announcement, Item};
 const MAX_RECHECKED: usize = 256;
 
 impl Model<'_> {
-    pub(super) fn receive(&mut self, message: &Message) -> Key {
-        let mut entry = Entry::received(message);
-        entry.note_arrival(message);
-        let key = entry.key();
-        if !message.is_trace() {
-            self.history.add(entry);
-        }
-        key
-    }
-
     async fn has_bus(&self) -> anyhow::Result<bool> {
         let mut node = self.host.talk().await?;
         let status = node.call_for_json(request::Status::new().into()).await?;
@@ -47,16 +36,17 @@ impl Model<'_> {
         self.people = who::Directory::open(&self.common.dir()?, who::present(&self.peers))?;
         // A router's node, or one without ports, refuses some of the following.
         self.contacts = BTreeSet::from_iter(self.host.talk().await?.contacts().await?);
-        let blocked = self.ask(request::Blocked::new()).await;
-        for address in blocked.map(|blocked| blocked.typed).unwrap_or_default() {
-            self.contacts.remove(&address.to_string());
+        if let Ok(blocked) = self.ask(request::Blocked::new()).await {
+            self.blocked = blocked.iter().map(ToString::to_string).collect();
         }
+        self.contacts.retain(|it| !self.blocked.contains(it));
         if let Ok(groups) = self.ask(request::Groups::new()).await {
             self.groups = groups.typed;
         }
         let _or_what_is_known = self.refresh_retired().await;
         let _or_what_is_known = self.refresh_transfers().await;
         self.announce();
+        self.has_waiting_posts = false;
         for group in self.groups.clone() {
             if group.state == GroupState::Member {
                 let _it_may_have_just_left = self.read_posts(group.group).await;
@@ -68,7 +58,7 @@ impl Model<'_> {
         {
             self.read_path(&key).await?;
         }
-        self.dropped += self.history.trim(&self.strangers());
+        self.history.trim(&self.strangers());
         Ok(())
     }
 
@@ -133,24 +123,35 @@ impl Model<'_> {
         }
     }
 
+    /// Takes a group's new posts, up to the first that has no room.
     async fn read_posts(&mut self, id: Hex) -> anyhow::Result<()> {
         let chat = id.to_string();
-        let mut group = Group {
-            id,
-            name: String::new(),
-            node: self.host.talk().await?,
-        };
-        let cursor = self.cursors.entry(chat.clone()).or_default();
-        for read in cursor.catch_up(&mut group).await? {
-            let is_own = read.post.author.to_string() == self.status.address;
-            let entry = Entry::posted(&chat, &read.post, is_own);
-            let key = entry.key();
-            self.history.add(entry);
-            if is_own {
-                self.read_proofs(&key).await?;
+        loop {
+            let after = self.places.get(&chat).copied().unwrap_or_default();
+            let request = request::Posts::new(id.clone()).after(after);
+            let page = self.host.talk().await?.call(request).await?;
+            if page.is_empty() {
+                return Ok(());
+            }
+            let mut room = self.room();
+            for post in page {
+                let is_own = post.author.to_string() == self.status.address;
+                let entry = Entry::posted(&chat, &post, is_own);
+                let key = entry.key();
+                if !self.history.knows(&key) {
+                    if !is_own && !self.admits(&room, &chat) {
+                        self.has_waiting_posts = true;
+                        return Ok(());
+                    }
+                    room.count(&entry, Kind::Group);
+                    self.history.add(entry);
+                }
+                self.places.insert(chat.clone(), post.place);
+                if is_own {
+                    self.read_proofs(&key).await?;
+                }
             }
         }
-        Ok(())
     }
 
     async fn read_proofs(&mut self, post: &Key) -> anyhow::Result<()> {
@@ -182,7 +183,7 @@ impl Model<'_> {
         self.recheck_under_way().await?;
         self.recheck_settled().await?;
         // Reading the posts again brings their proofs.
-        self.cursors.clear();
+        self.places.clear();
         Ok(())
     }
 

@@ -358,6 +358,17 @@ impl Connection {
     }
 }
 
+/// The request that confirms this message, whichever others are unconfirmed.
+#[cfg(feature = "cli")]
+pub(crate) const fn taken(from: String, id: String) -> Request {
+    Request::Taken {
+        count: None,
+        from: Some(from),
+        id: Some(id),
+        handled: false,
+    }
+}
+
 /// Turns an answer that reports an error into an `Err`.
 pub(crate) fn checked(answer: Value) -> anyhow::Result<Value> {
     match Failure::from_json(&answer) {

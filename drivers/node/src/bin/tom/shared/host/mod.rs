@@ -1,6 +1,8 @@
 //! The node that a long-running command uses: the running one, or its own.
 
 #[cfg(feature = "cli")]
+pub(crate) mod listener;
+#[cfg(feature = "cli")]
 pub(crate) mod restart;
 
 use anyhow::Context;

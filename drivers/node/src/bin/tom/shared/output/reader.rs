@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io;
 use std::os::fd::AsFd;
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
+use std::sync::Arc;
 use std::time::Duration;
 
 use rustix::event::{PollFd, PollFlags};
@@ -23,6 +24,8 @@ const WINDOW: usize = 256;
 pub(crate) struct Reader {
     /// `None` if writing to stdout already counts as reading.
     pipe: Option<Pipe>,
+    /// Stdout, if it is a regular file.
+    file: Option<Arc<File>>,
 }
 
 #[derive(Debug)]
@@ -41,9 +44,11 @@ impl Reader {
             !is_stand_in(&stdout, about.rdev())?,
             "nobody can read messages here, since stdout is closed; `> /dev/null` throws them away"
         );
+        let file = about.is_file().then(|| stdout.try_clone().map(Arc::new));
         let pipe = about.file_type().is_fifo().then(|| Pipe::watch(stdout));
         Ok(Self {
             pipe: pipe.transpose()?,
+            file: file.transpose()?,
         })
     }
 
@@ -54,8 +59,15 @@ impl Reader {
 
     /// Prints a line and returns once it has been read: what is still in a pipe is lost with its reader.
     pub(crate) async fn read(&self, line: String) -> anyhow::Result<()> {
+        let file = self.file.clone();
+        let print = move || {
+            say::write(&line)?;
+            // The node's forgetting outlasts a power cut, so the file has to as well.
+            let synced = file.map_or(Ok(()), |file| tom_host::sync_data(&file));
+            synced.map_err(say::Unprinted)
+        };
         // A slow reader must not block a node in this process.
-        tokio::task::spawn_blocking(move || say::write(&line)).await??;
+        tokio::task::spawn_blocking(print).await??;
         let Some(pipe) = &self.pipe else {
             return Ok(());
         };

@@ -40,27 +40,23 @@ fn a_crowd_of_strangers_and_a_busy_friend_push_out_only_their_own() {
 }
 
 #[test]
-fn unread_messages_of_contacts_stay_and_those_of_strangers_are_counted() {
+fn trimming_drops_no_unread_message_or_post() {
     let dir = folder("unread");
     let mut history = History::open(&dir, false).unwrap();
     let strangers = BTreeSet::from(["eve".to_owned()]);
-    for (chat, count) in [("eve", 30), ("ann", 200)] {
-        assert!(!history.is_crowded(&strangers));
-        for id in 0..count {
-            let author = chat.into();
-            let unread = true;
+    history.add(entry("ben", 0, 5));
+    for (chat, author) in [("eve", "eve"), ("ann", "ann"), ("club", "ben")] {
+        for id in 0..60 {
             history.add(Entry {
-                author,
-                unread,
+                author: author.into(),
+                unread: true,
                 ..entry(chat, id, 49_500)
             });
         }
     }
-    assert!(history.is_crowded(&strangers));
-    assert_eq!(
-        (history.trim(&strangers), history.entries().len()),
-        (30, 200)
-    );
+    history.trim(&strangers);
+    assert_eq!(history.entries().len(), 3 * 60);
+    assert!(history.entries().iter().all(|entry| entry.unread));
     fs::remove_dir_all(dir).unwrap();
 }
 
