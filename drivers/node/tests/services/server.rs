@@ -63,6 +63,41 @@ fn a_message_stays_until_a_client_has_named_it() {
 }
 
 #[test]
+fn a_message_that_a_client_skips_stays_and_hides_no_later_one() {
+    let (ann, ben) = pair();
+    let long = "x".repeat(40_000);
+    ann.sends(&ben, [&long, "short"]);
+    let mcp = ben.start(&["mcp"]).initialized();
+    let receive = |arguments| mcp.result("receive", arguments)["messages"].take();
+    let skip = [receive(json!({ "wait_s": 30 }))[0]["key"].take()];
+    let later = receive(json!({ "skip": skip, "wait_s": 30 }));
+    assert_eq!(later[0]["untrusted_text"], "short");
+    wait_for("the later one to leave", || {
+        receive(json!({ "handled": [later[0]["key"]] }));
+        crate::common::status(&ben.dir)["waiting"] == 1
+    });
+    assert_eq!(ben.takes(1), [long]);
+}
+
+#[test]
+fn a_request_that_cannot_be_parsed_gets_an_error_with_its_id() {
+    let ann = Person::new("ann", &[]);
+    let mcp = ann.start(&["mcp"]).initialized();
+    let deep = format!("{}{}", "[".repeat(10_000), "]".repeat(10_000));
+    for value in [&deep, r#""\ud800""#, "1e999"] {
+        let rest = format!(r#""jsonrpc":"2.0","method":"ping","params":{{"a":{value}}}"#);
+        mcp.put(format_args!("{{{rest}}}"));
+        mcp.put(format_args!(r#"{{{rest},"id":"odd"}}"#));
+        let answer = mcp.next().unwrap();
+        assert!(
+            answer["id"] == "odd" && answer["error"]["code"] == -32600,
+            "{answer}"
+        );
+    }
+    assert_eq!(mcp.request("ping", json!({}))["result"], json!({}));
+}
+
+#[test]
 fn its_own_node_reports_no_delivery_without_a_proof_and_ends_with_stdin() {
     let dir = Dir::new("alone");
     let mut mcp = Running::start(&dir, &[&["mcp", "--closed"], &LOCAL[..]].concat()).initialized();
