@@ -39,7 +39,6 @@ class Bridge:
         sensors = commands.sensors
         self.requests = stack.enter_context(closing(Node(data)))
         self.events = stack.enter_context(closing(Node(data)))
-        listener = stack.enter_context(closing(Node(data)))
         # Without the node, the will is due, and commands are safer with the broker.
         stack.callback(self.broker.disconnect)
         if self.requests.ask(do="version")["api"] < OLDEST_API:
@@ -49,7 +48,7 @@ class Bridge:
         self.broker.on_other = self.announcer.on_message
         name_sensors(self.requests, sensors)
         self.events.ask(do="events")
-        self.readings = Readings(listener, self.broker, sensors)
+        self.readings = stack.enter_context(closing(Readings(data, self.broker, sensors)))
         commands.catch_up(self.requests)
         commands.expiry.look_again()
         log.info("connected to the node %s", self.address)
@@ -81,7 +80,6 @@ class Bridge:
         self.readings.retry_now()
 
     def carry(self) -> None:
-        sockets = [self.events.socket, self.readings.node.socket]
         is_subscribed = False
         subscribe_at = 0.0
         while True:
@@ -96,12 +94,12 @@ class Bridge:
             self.readings.work()
             self.broker.publish_notes()
             wait_s = 0 if self.has_work() else min(1, self.broker.marks.due_in_s())
-            self.broker.link.exchange(wait_s, sockets)
+            self.broker.link.exchange(wait_s, [self.events.socket, *self.readings.sockets()])
 
     def has_work(self) -> bool:
         if self.broker.commands or self.announcer.has_work():
             return True
-        return self.readings.node.has_line() or self.events.has_line()
+        return bool(self.readings.ready()) or self.events.has_line()
 
     def follow_node(self) -> None:
         if not self.commands.expiry.is_alive():

@@ -1,21 +1,26 @@
 """Publishes readings. Each stays with the node until the broker has accepted it."""
 
+import math
+import select
+import socket
 import time
+from collections import deque
 from dataclasses import dataclass
+from pathlib import Path
 
 from broker import Broker
 from connection import Message, Refused, Unfit
-from node import Node
-from notices import complain, log
+from node import Node, NodeRefuses
+from notices import complain
 from sensors import Sensor, Sensors
 
-# Of a long queue the node hands over 64 unconfirmed messages or 128 KiB. Keeping as
-# many would stop the other sensors.
+# Of a sender's long queue the node hands over no more until some are confirmed.
 WINDOW = 64
-MAX_KEPT = 48
-MAX_KEPT_BYTES = 48_000
+WINDOW_BYTES = 128 << 10
+# Each takes an open file here and in the node. The sensors of a longer list take turns.
+MAX_LISTENERS = 200
+TURN_S = 1
 RETRY_S = 10
-LOGGED_BYTES = 1_100
 
 
 @dataclass
@@ -32,57 +37,125 @@ class Reading:
         return Message(self.sensor.topic("reading"), self.payload, tuple(labels))
 
 
-class Readings:
-    def __init__(self, node: Node, broker: Broker, sensors: Sensors) -> None:
+class Listener:
+    """For one sensor, so that what waits holds up no other, and others' mail is left alone."""
+
+    def __init__(self, node: Node, sensor: Sensor) -> None:
         self.node = node
-        self.broker = broker
-        self.sensors = sensors
-        # The unconfirmed readings of each sensor, oldest first.
-        self.kept: dict[str, list[Reading]] = {}
+        self.sensor = sensor
+        # The oldest reading that is still to be published, and when to try that again.
+        self.due: Reading | None = None
         self.retry_at = 0.0
-        node.ask(do="listen", confirm=True, window=WINDOW)
+        # The sizes of the readings that the broker cannot take.
+        self.unfit: list[int] = []
+        self.has_confirmed = False
+
+    def start(self) -> None:
+        request = {"do": "listen", "from": self.sensor.address, "confirm": True}
+        self.node.ask(**request, window=WINDOW)
+
+    def next(self) -> Reading:
+        if self.due:
+            return self.due
+        message = self.node.read()["message"]
+        payload = bytes.fromhex(message["hex"])
+        self.due = Reading(self.sensor, message["id"], payload, message["time"])
+        return self.due
+
+    def confirm(self, reading: Reading) -> None:
+        self.due = None
+        self.has_confirmed = True
+        request = {"do": "taken", "from": self.sensor.address, "id": reading.id}
+        self.node.write(**request)
+
+    def pass_over(self, reading: Reading, why: Unfit) -> None:
+        self.due = None
+        self.unfit.append(len(reading.payload))
+        address = self.sensor.address
+        complain(f"a reading of {address} stays at the node, since the broker cannot take it: {why}")
+        if len(self.unfit) >= WINDOW or sum(self.unfit) >= WINDOW_BYTES:
+            complain(f"all readings of {address} wait behind those that the broker cannot take")
+
+    def stop(self) -> None:
+        """Hanging up could lose the last confirmations."""
+        if self.has_confirmed:
+            self.node.write(do="stop")
+            while "listening" not in self.node.read():
+                pass
+
+
+class Readings:
+    def __init__(self, data: Path, broker: Broker, sensors: Sensors) -> None:
+        self.data = data
+        self.broker = broker
+        self.listeners: list[Listener] = []
+        listed = list(sensors.values())
+        starts = range(0, len(listed), MAX_LISTENERS)
+        self.turns = deque(listed[at : at + MAX_LISTENERS] for at in starts)
+        self.turn_ends_at = 0.0
+
+    def close(self) -> None:
+        for listener in self.listeners:
+            listener.node.close()
+        self.listeners.clear()
+
+    def take_turn(self) -> None:
+        for listener in self.listeners:
+            listener.stop()
+        self.close()
+        for sensor in self.turns[0]:
+            self.listeners.append(Listener(Node(self.data), sensor))
+            try:
+                self.listeners[-1].start()
+            except NodeRefuses as why:
+                complain(f"the node gives no readings of {sensor.address}: {why}")
+                self.listeners.pop().node.close()
+        self.turns.rotate(-1)
+        self.turn_ends_at = time.monotonic() + TURN_S if len(self.turns) > 1 else math.inf
+
+    def sockets(self) -> list[socket.socket]:
+        """Those on which a reading is awaited."""
+        return [it.node.socket for it in self.listeners if not it.due]
+
+    def ready(self) -> list[Listener]:
+        readable = set(select.select(self.sockets(), [], [], 0)[0])
+        now = time.monotonic()
+
+        def is_ready(listener: Listener) -> bool:
+            if listener.due:
+                return now >= listener.retry_at
+            node = listener.node
+            return (node.socket in readable or bool(node.unread)) and node.has_line()
+
+        return [listener for listener in self.listeners if is_ready(listener)]
 
     def work(self) -> None:
-        if time.monotonic() >= self.retry_at:
-            for address in list(self.kept):
-                self.publish_kept(address)
-            self.retry_at = time.monotonic() + RETRY_S
-        self.make_room()
-        if self.node.has_line():
-            self.take_next()
+        if time.monotonic() >= self.turn_ends_at:
+            self.take_turn()
+        for listener in self.ready():
+            self.publish(listener, listener.next())
 
     def retry_now(self) -> None:
-        self.retry_at = 0.0
+        for listener in self.listeners:
+            listener.retry_at = 0.0
 
-    def take_next(self) -> None:
-        message = self.node.read()["message"]
-        address = message["from"]
-        if address not in self.sensors:
-            log.warning("dropped a message from %s, which is not listed", address)
+    def publish(self, listener: Listener, reading: Reading) -> None:
+        """Later ones wait behind one that is refused, so that the retained reading is the newest."""
         # An empty message is a trace, and would delete the retained reading.
-        if address not in self.sensors or not message["hex"]:
-            self.confirm(address, message["id"])
+        if not reading.payload:
+            listener.confirm(reading)
             return
-        payload = bytes.fromhex(message["hex"])
-        sensor = self.sensors[address]
-        reading = Reading(sensor, message["id"], payload, message["time"])
-        self.kept.setdefault(address, []).append(reading)
-        self.publish_kept(address)
-
-    def publish_kept(self, address: str) -> None:
-        """In order, so that the retained reading is the newest."""
-        while address in self.kept:
-            reading = self.kept[address][0]
-            try:
-                self.broker.publish(reading.message())
-            except Unfit as why:
-                self.drop(reading, f"the broker cannot take it: {why}")
-            except Refused as why:
-                complain(f"readings of {address} wait: the broker refuses them: {why}")
-                return
-            else:
-                self.add_notes(reading)
-                self.release(reading)
+        try:
+            self.broker.publish(reading.message())
+        except Unfit as why:
+            listener.pass_over(reading, why)
+        except Refused as why:
+            address = reading.sensor.address
+            complain(f"readings of {address} wait: the broker refuses them: {why}")
+            listener.retry_at = time.monotonic() + RETRY_S
+        else:
+            self.add_notes(reading)
+            listener.confirm(reading)
 
     def add_notes(self, reading: Reading) -> None:
         sensor = reading.sensor
@@ -93,34 +166,3 @@ class Readings:
             topic = sensor.topic("availability")
             online = Message(topic, b"online", expiry_s=sensor.expire_after)
             self.broker.add_note(online)
-
-    def make_room(self) -> None:
-        """At the cost of the sensor that has the most."""
-        while self.is_over_limit():
-            longest = max(self.kept.values(), key=len)
-            self.drop(longest[0], "too many refused readings wait")
-
-    def is_over_limit(self) -> bool:
-        sizes = [len(it.payload) for queue in self.kept.values() for it in queue]
-        return len(sizes) > MAX_KEPT or sum(sizes) > MAX_KEPT_BYTES
-
-    def drop(self, reading: Reading, why: str) -> None:
-        log.error(
-            "dropped a reading of %s from %s, since %s. Its %d bytes begin: %r",
-            reading.sensor.address,
-            reading.time,
-            why,
-            len(reading.payload),
-            reading.payload[:LOGGED_BYTES],
-        )
-        self.release(reading)
-
-    def release(self, reading: Reading) -> None:
-        address = reading.sensor.address
-        self.kept[address].remove(reading)
-        if not self.kept[address]:
-            del self.kept[address]
-        self.confirm(address, reading.id)
-
-    def confirm(self, address: str, message_id: str) -> None:
-        self.node.write(**{"do": "taken", "from": address, "id": message_id})

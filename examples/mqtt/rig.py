@@ -95,6 +95,12 @@ class Rig:
         words = [self.tom, "--data", name, "id"]
         return subprocess.check_output(words, cwd=self.folder, text=True).strip()
 
+    def read_inbox(self, count: int) -> list[str]:
+        """The texts of so many messages that wait at the gateway."""
+        self.start("inbox", self.tom, "--data", "gateway", "listen", "--count", str(count))
+        self.processes["inbox"].wait(PATIENCE_S)
+        return [line.split()[-1] for line in self.lines("inbox", ": <")]
+
     def report(self, sensor: str, reading: bytes) -> None:
         self.ask(sensor, do="submit", to=self.gateway, hex=reading.hex())
 

@@ -10,7 +10,7 @@ from typing import Any
 
 from commands import MAX_FOR_ONE_SENSOR
 from proxy import Filter, Proxy
-from readings import MAX_KEPT
+from readings import MAX_LISTENERS, WINDOW
 from rig import Rig, free_port, poll_for
 
 CONNACK = 0x20
@@ -98,16 +98,15 @@ class ReadingTest(BridgeTest):
         self.list += f"{new} New\n"
         self.allow(f"tom/{self.sensor}/#")
         self.start("acl_file acl")
-        readings = [f"<{number}>" for number in range(MAX_KEPT + 2)]
+        readings = [f"<{number}>" for number in range(WINDOW + 2)]
         for reading in readings:
             self.rig.report("new", reading.encode())
         self.rig.await_line("bridge", "refuses them: Not authorized")
-        self.assertIn("dropped", self.rig.await_line("bridge", "<1>"))
         self.assert_carries("meanwhile")
         self.allow("tom/#")
         self.rig.processes["broker"].popen.send_signal(signal.SIGHUP)
         self.rig.await_published(f"tom/{new}/reading", readings[-1])
-        self.assertEqual(self.rig.published(f"tom/{new}/reading"), readings[2:])
+        self.assertEqual(self.rig.published(f"tom/{new}/reading"), readings)
 
     def test_a_long_queue_of_refused_readings_stops_nobody(self) -> None:
         new = self.rig.start_sensor("new")
@@ -120,18 +119,43 @@ class ReadingTest(BridgeTest):
         self.start("acl_file acl")
         self.assert_carries("behind them")
 
-    def test_a_reading_above_the_packet_limit_is_logged_and_passed_over(self) -> None:
+    def test_a_reading_above_the_packet_limit_stays_at_the_node(self) -> None:
         self.start("max_packet_size 2000")
-        self.rig.report("sensor", b"long" * 500)
+        long = "<long>" * 400
+        self.rig.report("sensor", long.encode())
         self.assert_carries("short")
-        self.assertIn("longlong", self.rig.await_line("bridge", "takes 2000"))
+        self.rig.await_line("bridge", "takes 2000")
         self.assertFalse(self.rig.lines("bridge", "lost the broker"))
+        self.rig.kill("bridge")
+        self.assertEqual(self.rig.read_inbox(1), [long])
 
     def test_a_reading_that_always_ends_the_connection_is_passed_over(self) -> None:
         self.start(alter=lambda packet, _: None if b"poison" in packet else packet)
         self.rig.report("sensor", b"poison")
         self.assert_carries("sound")
-        self.assertIn("poison", self.rig.await_line("bridge", "dropped"))
+        self.rig.await_line("bridge", "stays at the node")
+
+    def test_messages_of_an_unlisted_sender_stay_and_stop_nobody(self) -> None:
+        self.rig.start_sensor("other")
+        self.start()
+        texts = [f"<{number}>" for number in range(WINDOW + 2)]
+        for text in texts:
+            self.rig.report("other", text.encode())
+        poll_for("the proofs", lambda: not self.rig.ask("other", do="outbox"))
+        self.assert_carries("behind them")
+        self.assertEqual(self.rig.read_inbox(len(texts)), texts)
+
+    def test_the_sensors_of_a_long_list_take_turns(self) -> None:
+        last = self.rig.start_sensor("last")
+        for number in range(MAX_LISTENERS):
+            self.list += f"{self.rig.address_of(f's{number}')} S{number}\n"
+        self.list += f"{last} Last\n"
+        self.start()
+        for reading in ("1", "2"):
+            self.assert_carries(reading)
+            self.rig.report("last", reading.encode())
+            self.rig.await_published(f"tom/{last}/reading", reading)
+        self.assertEqual(self.rig.published(self.reading), ["1", "2"])
 
 
 class CommandTest(BridgeTest):
