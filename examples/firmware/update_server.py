@@ -1,6 +1,7 @@
 """Offers an image to a device that runs c/update.c, and serves its pieces through the owner's running node.
 
-It ends with the device's verdict, and may be stopped and started again meanwhile. It takes all of that device's messages.
+It ends with the device's verdict, and may be stopped and started again meanwhile.
+The device's other messages stay in the node, and another listener gets them within seconds.
 """
 
 import argparse
@@ -21,6 +22,14 @@ PIECE_LEN = 960
 OFFER, PIECE, IDLE, FETCHING, READY = b"O", b"P", b"I", b"F", b"R"
 FAILURES = {b"H": "the image in the slot has another hash", b"L": "the image is too large for the slot"}
 LIFETIME_MS = 86_100_000
+# No slot is this large, while the last bytes of a text read as a larger offset.
+MAX_OFFSET = 1 << 24
+# The node may hand over no more of one sender until some are confirmed.
+MAX_HELD, MAX_HELD_BYTES = 64, 128 << 10
+# How long other messages are held while no report comes, and how long another listener then has to take them.
+HOLD_S = 2
+HAND_BACK_S = 0.3
+MAX_LINE = 1 << 20
 
 
 class Ready(Exception):
@@ -53,11 +62,69 @@ class Api:
 
 @asynccontextmanager
 async def connect(data: Path) -> AsyncIterator[Api]:
-    reader, writer = await asyncio.open_unix_connection(data / "control")
+    reader, writer = await asyncio.open_unix_connection(data / "control", limit=MAX_LINE)
     try:
         yield Api(reader, writer)
     finally:
         writer.close()
+
+
+class Reports:
+    """The device's reports. A listener for one sender takes precedence, so this one pauses to let others have the rest."""
+
+    def __init__(self, api: Api, device: str, job: int):
+        self.api = api
+        self.device = device
+        self.job = job
+        # The sizes of the other messages that are held, by id, and the ids that were held before the last pause.
+        self.held: dict[str, int] = {}
+        self.handed_back: set[str] = set()
+
+    async def listen(self) -> None:
+        self.api.write(**{"do": "listen", "from": self.device, "confirm": True, "window": MAX_HELD})
+        await self.api.read()  # listening
+
+    async def hand_back(self) -> None:
+        is_full = len(self.held) >= MAX_HELD or sum(self.held.values()) >= MAX_HELD_BYTES
+        if is_full and self.holds_news():
+            print("the reports may wait behind the device's other messages; read those with `tom listen`", flush=True)
+        self.api.write(do="stop")
+        while "listening" not in await self.api.read():
+            pass
+        self.handed_back = set(self.held)
+        self.held.clear()
+        await asyncio.sleep(HAND_BACK_S)
+        await self.listen()
+
+    def holds_news(self) -> bool:
+        return not self.held.keys() <= self.handed_back
+
+    def is_report(self, payload: bytes) -> bool:
+        if len(payload) != HEAD.size:
+            return False
+        status, job, offset = HEAD.unpack(payload)
+        return status in (IDLE, FETCHING, READY, *FAILURES) and (job == self.job or offset < MAX_OFFSET)
+
+    async def next(self) -> tuple[bytes, int]:
+        """The status and the offset in the next report about this job. One that is lost comes again, so each is confirmed at once."""
+        while True:
+            try:
+                answer = await asyncio.wait_for(self.api.read(), HOLD_S if self.held else None)
+            except TimeoutError:
+                await self.hand_back()
+                continue
+            message = answer["message"]
+            payload = bytes.fromhex(message["hex"])
+            if not self.is_report(payload):
+                self.held[message["id"]] = len(payload)
+                continue
+            self.api.write(**{"do": "taken", "from": message["from"], "id": message["id"]})
+            status, job, offset = HEAD.unpack(payload)
+            if job == self.job:
+                # The device waits for an answer now, so the other listener takes no report away.
+                if self.holds_news():
+                    await self.hand_back()
+                return status, offset
 
 
 class Update:
@@ -81,26 +148,15 @@ class Update:
         await self.send(HEAD.pack(PIECE, self.job, offset) + self.image[offset : offset + PIECE_LEN])
         self.under_way.remove(offset)
 
-    async def reports(self) -> AsyncIterator[tuple[bytes, int]]:
-        """The status and the offset in each report about this job. One that is lost comes again, so each is confirmed at once."""
-        async with connect(self.data) as api:
-            api.write(**{"do": "listen", "from": self.device, "confirm": True})
-            await api.read()  # listening
-            while True:
-                payload = bytes.fromhex((await api.read())["message"]["hex"])
-                api.write(do="taken")
-                if len(payload) != HEAD.size:
-                    continue
-                status, job, offset = HEAD.unpack(payload)
-                if job == self.job:
-                    yield status, offset
-
     async def serve(self, sha256: bytes) -> None:
         """Always ends by raising, which also cancels the sends that still wait for their proofs."""
         offer = HEAD.pack(OFFER, self.job, len(self.image)) + sha256
-        async with asyncio.TaskGroup() as tasks:
+        async with connect(self.data) as api, asyncio.TaskGroup() as tasks:
+            reports = Reports(api, self.device, self.job)
+            await reports.listen()
             offering = tasks.create_task(self.send(offer))
-            async for status, offset in self.reports():
+            while True:
+                status, offset = await reports.next()
                 if status == READY:
                     raise Ready
                 if status in FAILURES:

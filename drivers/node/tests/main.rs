@@ -68,6 +68,8 @@ mod tcp;
 #[cfg(unix)]
 mod ui;
 #[cfg(unix)]
+mod update_server;
+#[cfg(unix)]
 mod verify;
 #[cfg(unix)]
 mod waiting;
