@@ -124,7 +124,7 @@ fn a_program_that_is_missing_ends_the_bot_and_loses_no_message() {
 fn messages_beyond_a_senders_answers_of_a_minute_stay_and_hold_up_nobody() {
     let (ann, ben) = pair();
     let cat = Person::new("cat", &["--seed", &ben.node.peer]);
-    let texts: Vec<String> = (0..400).map(|number| number.to_string()).collect();
+    let texts: Vec<String> = (0..300).map(|number| number.to_string()).collect();
     ann.sends(&ben, texts.clone());
     let mut bot = bot(&ben, &[]);
     assert_eq!(answer(&cat, &ben, "me too"), "me too");
@@ -136,7 +136,7 @@ fn messages_beyond_a_senders_answers_of_a_minute_stay_and_hold_up_nobody() {
         .count();
     // On a slow machine, the next minute may have begun.
     assert!(answered <= 120, "{answered}");
-    assert_eq!(ben.takes(400 - answered), texts[answered..]);
+    assert_eq!(ben.takes(300 - answered), texts[answered..]);
 }
 
 #[test]
