@@ -1,5 +1,6 @@
 //! The local API, used as a program in another language would use it.
 
+mod both_ways;
 mod clients;
 mod generated;
 mod in_flight;

@@ -56,6 +56,8 @@ answers! {
         confirm: bool,
         /// How many other listeners share these messages.
         others: u64,
+        /// The most messages that may be unconfirmed. A node of 0.7 does not say.
+        window: Option<u64>,
     }
     /// How far a message has come, as `send` and `follow` report it.
     Delivery {

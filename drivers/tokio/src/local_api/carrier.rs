@@ -107,7 +107,8 @@ pub(super) async fn serve(
     let (mut near, far) = tokio::io::duplex(PIPE);
     let attachment = client.attach(description.carrier()?, far).await?;
     watch_peer(client, &attachment, "of `tom attach`".into());
-    connection.put(&json!({ "ok": true })).await?;
+    connection.queue(&json!({ "ok": true }))?;
+    connection.flush().await?;
     let _either_end_may_close = tokio::io::copy_bidirectional(&mut near, connection.stream()).await;
     Ok(())
 }

@@ -49,12 +49,7 @@ impl Connection {
     /// Writes the queued answers while it waits. No line follows an error. Safe to cancel.
     pub(super) async fn next_line(&mut self) -> Result<Option<String>, LinesCodecError> {
         poll_fn(|cx| {
-            if self.has_batch()
-                && self.poll_flush(cx)?.is_pending()
-                && self.queued.len() >= MAX_UNREAD
-            {
-                return Poll::Pending;
-            }
+            ready!(self.poll_room(cx))?;
             let line = self.lines.poll_next_unpin(cx);
             if line.is_pending() {
                 ready!(self.poll_flush(cx))?;
@@ -64,9 +59,12 @@ impl Connection {
         .await
     }
 
-    /// Returns when the client has gone. One of the Unix socket may close its input and go on reading. Over TCP the
-    /// two cannot be told apart. Safe to cancel.
+    /// Writes the queued answers, and returns when the client has gone. One of the Unix socket may close its input and
+    /// go on reading. Over TCP the two cannot be told apart. Safe to cancel.
     pub(super) async fn abandoned(&mut self) {
+        if self.flush().await.is_err() {
+            return;
+        }
         let has_more = matches!(Pin::new(&mut self.lines).peek().await, Some(Ok(_)));
         loop {
             let ready = match &*self.stream() {
@@ -91,6 +89,7 @@ impl Connection {
         work: impl Future<Output = T>,
     ) -> io::Result<T> {
         let gone = async {
+            let _noticed_below = self.flush().await;
             tokio::time::sleep(LOOK_AGAIN).await;
             self.abandoned().await;
         };
@@ -120,7 +119,28 @@ impl Connection {
         self.queued.len() >= BATCH
     }
 
-    /// Safe to cancel.
+    /// For a client that can no longer read them.
+    pub(super) fn discard_answers(&mut self) {
+        self.queued.clear();
+    }
+
+    /// Writes what it can of a full batch, and waits only while too much is unread. Safe to cancel.
+    pub(super) async fn make_room(&mut self) -> io::Result<()> {
+        poll_fn(|cx| self.poll_room(cx)).await
+    }
+
+    fn poll_room(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        if self.has_batch() && self.poll_flush(cx)?.is_pending() && self.is_far_behind() {
+            return Poll::Pending;
+        }
+        Poll::Ready(Ok(()))
+    }
+
+    fn is_far_behind(&self) -> bool {
+        self.queued.len() >= MAX_UNREAD
+    }
+
+    /// Reads nothing meanwhile, so it deadlocks with a client that is writing. Safe to cancel.
     pub(super) async fn flush(&mut self) -> io::Result<()> {
         poll_fn(|cx| self.poll_flush(cx)).await
     }
@@ -130,6 +150,9 @@ impl Connection {
         poll_fn(|cx| {
             if self.poll_flush(cx)?.is_ready() {
                 return Poll::Ready(Ok(false));
+            }
+            if self.is_far_behind() {
+                return Poll::Pending;
             }
             Pin::new(&mut self.lines).poll_peek(cx).map(|_| Ok(true))
         })
@@ -152,14 +175,15 @@ impl Connection {
         Poll::Ready(Ok(()))
     }
 
+    /// Writes an answer. If input comes first, the rest leaves during the connection's next wait.
     pub(super) async fn put(&mut self, value: &(impl Serialize + Sync)) -> io::Result<()> {
         self.queue(value)?;
-        self.flush().await
+        self.flush_until_input().await.map(drop)
     }
 
     pub(super) async fn put_error(&mut self, error: anyhow::Error) -> io::Result<()> {
         self.queue_error(None, error)?;
-        self.flush().await
+        self.flush_until_input().await.map(drop)
     }
 
     pub(super) async fn shutdown(&mut self) -> io::Result<()> {

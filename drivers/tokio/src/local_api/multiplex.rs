@@ -57,9 +57,7 @@ pub(super) async fn run(
                 }
             }
         }
-        if connection.has_batch() {
-            connection.flush().await?;
-        }
+        connection.make_room().await?;
     }
 }
 

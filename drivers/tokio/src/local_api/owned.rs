@@ -58,10 +58,18 @@ impl Owned {
             _ => {}
         }
         let ended = Self::stream_ended_by(&request);
+        let gone = async {
+            if !waits {
+                // Earlier answers must not wait for this one.
+                let _the_next_answer_fails = connection.flush().await;
+                std::future::pending::<()>().await;
+            }
+            connection.abandoned().await;
+        };
         let reply = tokio::select! {
             biased;
             reply = client.call(request) => reply?,
-            () = connection.abandoned(), if waits => anyhow::bail!("the client has hung up"),
+            () = gone => anyhow::bail!("the client has hung up"),
         };
         if let Some(name) = service {
             let earlier = self.services.insert(

@@ -75,7 +75,7 @@ pub(super) async fn run(
             },
         }
     }
-    connection.flush().await?;
+    connection.flush_until_input().await?;
     Ok(other)
 }
 

@@ -95,8 +95,8 @@ pub fn claim(dir: &Path) -> anyhow::Result<Listener> {
     claim_for_running_node(dir)
 }
 
-/// The same for the node that has the directory's identity already.
-pub(super) fn claim_for_running_node(dir: &Path) -> anyhow::Result<Listener> {
+/// The same for the node that has the directory's identity already. [`claim`] would take its lock for another node's.
+pub fn claim_for_running_node(dir: &Path) -> anyhow::Result<Listener> {
     crate::private_dir(dir).map_err(|error| {
         anyhow!(
             "cannot make {}: {error}; {}",
@@ -190,7 +190,8 @@ impl Server {
             }
             begin(Activity::Idle);
         }
-        Ok(())
+        drop(owned);
+        Ok(connection.flush().await?)
     }
 }
 
@@ -292,7 +293,8 @@ async fn answer(
                 )
             );
             // First, since the node may end before anything else is written.
-            out.put(&json!({ "ok": true })).await?;
+            out.queue(&json!({ "ok": true }))?;
+            out.flush().await?;
             server.shutdown.send_replace(());
             return Ok(());
         }

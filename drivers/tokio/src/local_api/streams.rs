@@ -75,12 +75,21 @@ pub(super) async fn listen(
         listening: Some(true),
         confirm: true,
         others: messages.others() as u64,
+        window: Some(window as u64),
     };
     connection.put(&listening).await?;
     let (mut unconfirmed, mut answers) = (VecDeque::<Held>::new(), MessageAnswers::default());
+    let mut has_hung_up = false;
     loop {
+        // A client may be unable to read on until its `taken` has been read.
+        if connection.has_batch() && connection.flush_until_input().await.is_err() {
+            // Its last confirmations still count.
+            connection.discard_answers();
+            has_hung_up = true;
+        }
+        let can_write = !has_hung_up && !connection.has_batch();
         // A message confirmed during shutdown would be delivered again.
-        let has_room = unconfirmed.len() < window && !*ends.borrow();
+        let has_room = can_write && unconfirmed.len() < window && !*ends.borrow();
         let mut next = tokio::select! {
             biased;
             _ = ends.wait_for(|ends| *ends), if unconfirmed.is_empty() => None,
@@ -109,9 +118,7 @@ pub(super) async fn listen(
                 connection.queue(&answers.of(&held))?;
                 unconfirmed.push_back(held);
             }
-            if connection.has_batch() {
-                connection.flush().await?;
-            } else if unconfirmed.len() < window {
+            if !connection.has_batch() && unconfirmed.len() < window {
                 next = messages.next_held().now_or_never().flatten();
             }
         }
@@ -163,7 +170,7 @@ pub(super) async fn events(client: &Client, connection: &mut Connection) -> anyh
     loop {
         let event = tokio::select! {
             event = events.next() => event,
-            () = connection.abandoned() => None,
+            () = skip_input_until_abandoned(connection) => None,
         };
         let Some(event) = event else { return Ok(()) };
         connection.queue(&event)?;
@@ -172,7 +179,7 @@ pub(super) async fn events(client: &Client, connection: &mut Connection) -> anyh
         {
             connection.queue(&event)?;
         }
-        connection.flush().await?;
+        flush_and_skip_input(connection).await?;
     }
 }
 
@@ -182,13 +189,29 @@ pub(super) async fn broadcasts(client: &Client, connection: &mut Connection) -> 
     loop {
         let broadcast = tokio::select! {
             broadcast = broadcasts.next() => broadcast,
-            () = connection.abandoned() => None,
+            () = skip_input_until_abandoned(connection) => None,
         };
         let Some(broadcast) = broadcast else {
             return Ok(());
         };
         let heard =
             json!({ "hex": Hex(broadcast.bytes), "neighbour": Address(broadcast.neighbour) });
-        connection.put(&json!({ "broadcast": heard })).await?;
+        connection.queue(&json!({ "broadcast": heard }))?;
+        flush_and_skip_input(connection).await?;
     }
+}
+
+/// No line ends a stream of events or broadcasts, but a client whose lines stayed unread would hang. Safe to cancel.
+async fn skip_input_until_abandoned(connection: &mut Connection) {
+    while let Ok(Some(_)) = connection.next_line().await {}
+    connection.abandoned().await;
+}
+
+async fn flush_and_skip_input(connection: &mut Connection) -> std::io::Result<()> {
+    while connection.flush_until_input().await? {
+        if !matches!(connection.next_line().await, Ok(Some(_))) {
+            return connection.flush().await;
+        }
+    }
+    Ok(())
 }
