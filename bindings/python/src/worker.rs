@@ -36,21 +36,28 @@ pub(crate) struct Worker {
     started: Py<Call>,
 }
 
+/// A running node, and why it has no local API if that has failed.
+type Started = (Client, Option<String>);
+
 async fn run(
     builder: Builder,
     data: Option<PathBuf>,
-    started: oneshot::Sender<Result<Client, Error>>,
+    started: oneshot::Sender<Result<Started, Error>>,
     stop: oneshot::Receiver<()>,
 ) {
     // A start is never interrupted, because only a shutdown waits for the store to close.
     let result = builder.start().await;
     let client = result.as_ref().ok().cloned();
-    // The program needs no local API itself, so a folder that cannot hold the socket is no error.
-    let control = client.clone().zip(data).and_then(|(client, dir)| {
-        let listener = local_api::claim(&dir).ok()?;
-        Some(local_api::serve(listener, &dir, client, None))
+    let served = client.clone().zip(data).map(|(client, dir)| {
+        let listener = local_api::claim_for_running_node(&dir);
+        listener.map(|listener| local_api::serve(listener, &dir, client, None))
     });
-    let _ = started.send(result);
+    // The program needs no local API itself, so it still starts in a folder that cannot hold the socket.
+    let (control, failure) = match served.transpose() {
+        Ok(control) => (control, None),
+        Err(error) => (None, Some(format!("{error:#}"))),
+    };
+    let _ = started.send(result.map(|client| (client, failure)));
     let _ = stop.await;
     if let Some(control) = control {
         control.end().await;
@@ -82,7 +89,7 @@ impl Worker {
         })?;
         let started = Call::new(async {
             match started.await.unwrap_or(Err(Error::Stopped)) {
-                Ok(client) => Ok(Node(client)),
+                Ok((client, failure)) => Ok((Node(client), failure)),
                 Err(Error::Settings(why)) => Err(invalid(why)),
                 Err(why @ Error::StoreInUse(_)) => {
                     let text = format!("{why}. To share a running node, use `tom_protocol.attach`");

@@ -202,7 +202,10 @@ class DataFolder(Nodes):
     async def test_a_node_runs_although_it_cannot_serve_the_local_api(self) -> None:
         (self.data / "control" / "in the way").mkdir(parents=True)
         self.data.chmod(0o700)
-        self.assertEqual((await (await self.node(data=self.data)).status()).store, "works")
+        with self.assertLogs("tom_protocol", "WARNING") as logged:
+            node = await self.node(data=self.data)
+        self.assertIn("cannot make the control socket", logged.output[0])
+        self.assertEqual((await node.status()).store, "works")
 
     async def test_a_message_that_is_set_aside_comes_again_after_a_restart(self) -> None:
         alice, bob = await self.pair(data=self.data)

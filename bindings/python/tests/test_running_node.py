@@ -171,6 +171,12 @@ class Connecting(RunningNodes):
                 await attach(path)
             self.assertEqual(caught.exception.code, "node_stopped")
 
+    async def test_a_programs_node_answers_in_a_folder_whose_last_node_was_killed(self) -> None:
+        killed = await self.tom_node()
+        await killed.stop()
+        node = await self.node(data=killed.folder)
+        self.assertEqual((await self.attached(killed)).address, node.address)
+
     async def test_tcp_outlasts_a_restart_with_its_new_port_and_tokens(self) -> None:
         node = await self.tom_node("--api", HERE)
         async with await attach(node.folder / "api.json") as client:

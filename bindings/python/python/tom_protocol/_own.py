@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import logging
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from typing import Any, Literal
@@ -13,6 +14,8 @@ from ._bridge import Bridge
 from ._errors import ClosedError
 from ._types import Broadcast, Carrier, Event, Message, State, Status, Unsettled
 
+log = logging.getLogger("tom_protocol")
+
 
 class OwnNode(Backend):
     _node: _native.Node
@@ -22,8 +25,10 @@ class OwnNode(Backend):
         self._bridge = Bridge(self._worker)
 
     async def start(self) -> None:
-        self._node = await self._bridge.run(self._worker.started)
+        self._node, failure = await self._bridge.run(self._worker.started)
         self.address = self._node.address
+        if failure:
+            log.warning("the command `tom` and `attach` cannot reach this node: %s", failure)
 
     async def close(self) -> None:
         await self._bridge.close()

@@ -31,7 +31,7 @@ use tokio_util::either::Either;
 pub use access::{Access, Token, loopback};
 pub use clients::{Clients, Seat};
 pub use failure::{Failure, WrongInput, is_input};
-pub use server::{Control, accepted, claim, serve};
+pub use server::{Control, accepted, claim, claim_for_running_node, serve};
 pub use socket::{Listener, is_served};
 
 /// The Unix socket, or TCP.
@@ -131,7 +131,7 @@ impl crate::Client {
     /// # Errors
     /// Another node serves there, or the socket cannot be made.
     pub fn serve_local_api(&self, dir: &Path) -> std::io::Result<impl Send + use<>> {
-        let listener = server::claim_for_running_node(dir);
+        let listener = claim_for_running_node(dir);
         let listener = listener.map_err(|error| std::io::Error::other(error.to_string()))?;
         Ok(serve(listener, dir, self.clone(), None))
     }

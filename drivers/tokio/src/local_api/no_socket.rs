@@ -1,6 +1,6 @@
 //! Stands in for `socket.rs` on a system without Unix sockets: a TCP port, which the file `api.json` names.
 
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, TcpStream};
 use std::path::Path;
 
 use super::server::{Server, already_runs};
@@ -12,7 +12,9 @@ pub struct Listener(tcp::Port);
 
 impl Listener {
     pub(super) fn bind(dir: &Path) -> anyhow::Result<Self> {
-        if is_served(dir) {
+        // The lock may be the caller's own, and the file that of a node that was killed.
+        let answers = |access: Access| TcpStream::connect(access.address).is_ok();
+        if is_served(dir) && Access::load(&Access::file(dir)).is_ok_and(answers) {
             return Err(already_runs(dir));
         }
         tcp::Port::open((Ipv4Addr::LOCALHOST, 0).into(), &Access::file(dir)).map(Self)
