@@ -5,6 +5,7 @@ mod call;
 mod carrier;
 mod client;
 mod convert;
+mod drop_watch;
 mod engine;
 mod events;
 mod line;
@@ -19,6 +20,7 @@ mod _native {
     use crate::{
         call::Call,
         client::{Held, Node, Progress, port_number},
+        drop_watch::DropWatch,
         engine::Engine,
         events::{Broadcasts, Events},
         line::Line,

@@ -75,6 +75,9 @@
 //! # Ok(()) }
 //! ```
 //!
+//! With a [store](Builder::store), a message stays until the loop asks for the next one, or the program calls
+//! [`Client::shutdown`]. After an error or a crash it comes again.
+//!
 //! # Ports
 //!
 //! Applications that share a node each read their own [`Port`]. A named port takes messages only once it is open, and
@@ -87,7 +90,7 @@
 //! let port = tom::Port::named("org.example.chess")?;
 //! ben.request(OpenPort::new("org.example.chess".into()).allow(vec![ann.address().into()])).await?;
 //! ann.submit(tom::Outgoing::new(ben.address(), "e2e4").port(port)).await?;
-//! let first_move = ben.messages_on(port).next().await;
+//! let first_move = ben.messages_on(port).next_held().await.map(tom::Held::take);
 //! # Ok(()) }
 //! ```
 //!

@@ -385,7 +385,13 @@ impl Client {
     /// Gives undelivered messages to holders for up to 2 s, stops the node and tells its neighbours. Those messages also
     /// wait in the [store](Builder::store) for the next start. Without a store, those that nobody holds are lost;
     /// [`request::Deposit`] says beforehand whether there are any.
+    ///
+    /// With a store, it first confirms what [`Messages::next`] has last returned to this task, unless that stream was
+    /// dropped. The loops of other tasks get up to 5 s to finish their messages, and no further ones.
     pub async fn shutdown(self) {
+        if let Some(loops) = &self.inner.inbox.loops {
+            loops.finish().await;
+        }
         if self
             .request(request::Deposit::new())
             .await

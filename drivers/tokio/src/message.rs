@@ -4,6 +4,8 @@
 //! proof once the message is durable or [handled](Held::take_handled), and an unconfirmed message is still here after
 //! a crash. The engine bounds the inbox and refuses messages while it is full.
 
+mod loops;
+
 use std::fmt;
 use std::ops::Deref;
 use std::panic::AssertUnwindSafe;
@@ -25,8 +27,10 @@ use crate::error::Error;
 use crate::lock::lock;
 use crate::pump::Command;
 use crate::pump::Durable;
+use loops::Loops;
 
 /// A decrypted and authenticated message.
+#[derive(Clone)]
 pub struct Message {
     /// The message's id, which no other sender can use. It displays as the [`Id`](crate::api::Id) that its sender sees.
     pub id: DeliveryId,
@@ -140,6 +144,8 @@ pub(crate) struct Inbox {
     inner: Mutex<Inner>,
     arrived: Notify,
     pub(crate) pump: AssertUnwindSafe<AtomicWaker>,
+    /// Only if the node stores its messages.
+    pub(crate) loops: Option<Loops>,
 }
 
 /// A message that the application has confirmed.
@@ -192,6 +198,13 @@ impl Inner {
 }
 
 impl Inbox {
+    pub(crate) fn new(is_stored: bool) -> Self {
+        Self {
+            loops: is_stored.then(Loops::default),
+            ..Self::default()
+        }
+    }
+
     pub(crate) fn put(&self, message: Message) {
         let mut inner = lock(&self.inner);
         inner.arrived += 1;
@@ -221,6 +234,16 @@ impl Inbox {
         self.arrived.notify_waiters();
     }
 
+    async fn closed(&self) {
+        loop {
+            let changed = self.arrived.notified();
+            if lock(&self.inner).closed {
+                return;
+            }
+            changed.await;
+        }
+    }
+
     pub(crate) fn confirm(&self, id: DeliveryId, how: Taken) {
         lock(&self.inner).confirmed.push(Confirmed { id, how });
         self.pump.wake();
@@ -229,9 +252,28 @@ impl Inbox {
 
 /// The messages that arrive at a node. Several streams of one node share them: each message goes to
 /// one of them.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct Messages {
     stream: Arc<Stream>,
+    /// The place of the message that `next` has returned and not confirmed.
+    turn: Option<u64>,
+}
+
+impl Clone for Messages {
+    /// The clone is a loop of its own, and never confirms a message of this one.
+    fn clone(&self) -> Self {
+        Self {
+            stream: self.stream.clone(),
+            turn: None,
+        }
+    }
+}
+
+impl Drop for Messages {
+    fn drop(&mut self) {
+        // A `?` drops the stream just as a `break` does.
+        self.end_turn(false);
+    }
 }
 
 /// A stream for one sender takes precedence over the general streams.
@@ -259,7 +301,7 @@ impl Messages {
     pub(crate) fn new(inbox: Arc<Inbox>, filter: Filter) -> Self {
         *lock(&inbox.inner).streams.entry(filter).or_default() += 1;
         let stream = Arc::new(Stream { filter, inbox });
-        Self { stream }
+        Self { stream, turn: None }
     }
 
     /// How many other streams share these messages. Clones of this stream do not count.
@@ -270,15 +312,39 @@ impl Messages {
         all.map_or(0, |count| count.saturating_sub(1))
     }
 
-    /// Returns the next message and confirms it. Returns `None` once the node is shut down and the inbox is empty.
-    /// Safe to cancel.
+    /// Returns the next message, or `None` once the node is shut down. Safe to cancel.
+    ///
+    /// With a [store](crate::Builder::store), the message is confirmed when this stream is asked for the next one, or by
+    /// [`Client::shutdown`](crate::Client::shutdown). If the stream is dropped before that, as by `?` or a panic, the
+    /// message comes again. So read a single one with [`Self::next_held`] and [`Held::take`].
+    ///
+    /// Without a store it is confirmed at once, since its sender has no proof until then.
     pub async fn next(&mut self) -> Option<Message> {
-        self.next_held().await.map(Held::take)
+        let held = self.next_held().await?;
+        let inbox = &self.stream.inbox;
+        let Some(loops) = &inbox.loops else {
+            return Some(held.take());
+        };
+        let message = Message::clone(&held);
+        self.turn = loops.begin_turn(held);
+        if self.turn.is_none() {
+            // A program may end with its loop, and the last confirmations must reach the store first.
+            inbox.closed().await;
+            return None;
+        }
+        Some(message)
+    }
+
+    fn end_turn(&mut self, is_handled: bool) {
+        if let (Some(at), Some(loops)) = (self.turn.take(), &self.stream.inbox.loops) {
+            loops.end_turn(at, is_handled);
+        }
     }
 
     /// Returns the next message without confirming it. Save it, then call [`Held::take_handled`]: a crash in between
     /// repeats the message instead of losing it. Safe to cancel.
     pub async fn next_held(&mut self) -> Option<Held> {
+        self.end_turn(true);
         let inbox = &self.stream.inbox;
         loop {
             let arrived = inbox.arrived.notified();

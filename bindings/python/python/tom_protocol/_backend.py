@@ -63,6 +63,11 @@ class Backend(ABC):
 
     address: str
 
+    @property
+    @abstractmethod
+    def has_store(self) -> bool:
+        """Whether the node keeps a message on disk until it is confirmed."""
+
     @abstractmethod
     async def start(self) -> None: ...
 

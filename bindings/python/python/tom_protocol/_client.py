@@ -8,27 +8,32 @@ import os
 import weakref
 from collections.abc import AsyncIterator, Iterable, Mapping
 from contextlib import asynccontextmanager, suppress
+from functools import partial
 from typing import Any, Literal
 
 from . import _services, _topics, api
-from ._backend import Away, Backend, Outgoing, Progress
+from ._backend import Away, Backend, Held, Outgoing, Progress
 from ._bridge import as_millis, deadline_after
 from ._calls import AsyncCalls
 from ._carriers import Attachment
-from ._closing import Work, worker
+from ._closing import Work, is_on_purpose, worker
 from ._errors import ClosedError, InvalidError, RefusedError, UnknownOutcomeError, UnprovenError, coded
 from ._files import Offers, Transfer, absolute, wait_for_room_ms
 from ._groups import Group, Post
 from ._local.node import RunningNode
+from ._loops import Loop, Run
 from ._own import OwnNode
 from ._pages import Feed
 from ._streams import StreamWriter
 from ._subscriptions import Subscriptions
+from ._turns import Source
 from ._types import Broadcast, Carrier, Event, Message, Priority, Role, Score, State, Status, Unsettled
 from ._waiting import Stream, arrivals
 from ._watches import Watches
 
 _PROVEN = ("delivered", "read")
+# In seconds.
+CLOSE_TIMEOUT = 5
 
 
 def _as_list(texts: str | Iterable[str]) -> list[str]:
@@ -120,20 +125,26 @@ class Client(AsyncCalls):
         self._has_started = True
         return self
 
-    async def close(self, *, timeout: float = 5) -> None:
+    async def close(self, *, timeout: float = CLOSE_TIMEOUT) -> None:
         """Stops the node. Unsettled messages wait in the data folder; without one they are lost.
 
         After `attach` it only hangs up, and the node goes on.
 
-        First it waits up to `timeout` seconds for the `hold` blocks of other tasks or threads, and for the calls that
-        `Service.run` is handling. Meanwhile no further message or call is handed out.
+        First it waits up to `timeout` seconds for the messages that other tasks or threads are handling, and for the
+        calls that `Service.run` is handling. Meanwhile no further message or call is handed out.
+
+        It confirms the last message of the caller's loop, and of one that `break` or `return` has left. While an
+        exception is being handled, it confirms none.
         """
+        await self._close(is_on_purpose(), timeout)
+
+    async def _close(self, on_purpose: bool, timeout: float = CLOSE_TIMEOUT) -> None:
         if not timeout >= 0:
             raise ValueError("the timeout must be 0 or more seconds")
         if self._backend is not None:
             self._backend.adopt_loop()
             try:
-                await self._work.finish(timeout)
+                await self._work.finish(timeout, on_purpose)
             finally:
                 await self._backend.close()
                 await asyncio.gather(*(attachment._finish() for attachment in self._attachments))
@@ -142,7 +153,7 @@ class Client(AsyncCalls):
         return self if self._is_attached() else await self.start()
 
     async def __aexit__(self, *exception: object) -> None:
-        await self.close()
+        await self._close(on_purpose=exception[0] is None)
 
     def _is_attached(self) -> bool:
         return isinstance(self._backend, RunningNode)
@@ -225,12 +236,36 @@ class Client(AsyncCalls):
         return await self._submit(Outgoing(to, data, lifetime, priority, port, require_hybrid), None)
 
     def messages(self, *, port: str | None = None) -> AsyncIterator[Message]:
-        """Confirms and yields messages until the node closes. Each message goes to one reader.
+        """Yields messages until the node closes. Each message goes to one reader.
+
+        With a store, a message is confirmed when the loop asks for the next, or by `close`. After an exception it comes
+        again. Without a store it is confirmed at once.
 
         The request `open_port` opens a `port`. Without one, this reads the default port.
         """
+        return self._messages(port)
+
+    def _messages(self, port: str | None) -> Loop[Message]:
         self._started()
-        return Stream(lambda: self.receive(port=port))
+        return Loop(partial(self._next_message, Source(port)))
+
+    async def _next_message(self, source: Source, run: Run) -> Message:
+        own = worker()
+        self._work.turns.ask_for_next(source, own)
+        held = await self._next_held(source.port, None)
+        message = held.message()
+        if self._started().has_store:
+            self._work.turns.begin(source, own, run, held)
+        else:
+            held.confirm()
+        return message
+
+    async def _next_held(self, port: str | None, deadline: float | None) -> Held:
+        held = await self._started().hold(port, deadline)
+        if self._work.is_closing:
+            held.release()
+            raise ClosedError("this node is closing")
+        return held
 
     def events(self) -> AsyncIterator[Event]:
         """Yields every event from now on. A reader that falls far behind gets the `Notice` `Missed`."""
@@ -263,10 +298,8 @@ class Client(AsyncCalls):
         """
         if not set_aside >= 0:
             raise ValueError("set_aside must be 0 or more seconds")
-        held = await self._started().hold(port, deadline_after(timeout))
-        if self._work.is_closing:
-            held.release()
-            raise ClosedError("this node is closing")
+        self._work.turns.confirm_left(port)
+        held = await self._next_held(port, deadline_after(timeout))
         self._work.workers.append(own := worker())
         try:
             yield held.message()

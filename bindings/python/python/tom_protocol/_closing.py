@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import math
+import sys
 import threading
 import time
 import weakref
 from contextvars import ContextVar
 from typing import TYPE_CHECKING
+
+from ._turns import Turns
 
 if TYPE_CHECKING:
     from ._services import Service
@@ -25,6 +28,11 @@ def worker() -> object:
     return calling_thread.get() or asyncio.current_task()
 
 
+def is_on_purpose() -> bool:
+    """A `close` in `except`, or in a `finally` that an exception passes, is part of a failure."""
+    return sys.exc_info()[1] is None
+
+
 class Work:
     """The held messages and the calls that a node's program is handling."""
 
@@ -34,16 +42,17 @@ class Work:
         self.services: weakref.WeakSet[Service] = weakref.WeakSet()
         self.workers: list[object] = []
         """The task or thread of each job."""
+        self.turns = Turns()
         self.linger = Linger()
 
-    async def finish(self, timeout: float) -> None:
+    async def finish(self, timeout: float, on_purpose: bool) -> None:
         """Takes no new job, and waits for those under way. The caller's own cannot end meanwhile."""
         self.is_closing = True
         # A second stop waits no longer than the first.
         self._deadline = min(self._deadline, time.monotonic() + timeout)
         own = worker()
         try:
-            while any(other is not own for other in self.workers) and time.monotonic() < self._deadline:
+            while self._has_other_than(own) and time.monotonic() < self._deadline:
                 # So that callers turn to other providers.
                 while self.services:
                     self.services.pop()._unserve()
@@ -51,6 +60,10 @@ class Work:
             await self.linger.wait(self._deadline - time.monotonic())
         finally:
             self._deadline = -math.inf
+            self.turns.close(own, on_purpose)
+
+    def _has_other_than(self, own: object) -> bool:
+        return any(other is not own for other in self.workers) or self.turns.has_other_than(own)
 
 
 class Linger:

@@ -14,6 +14,7 @@ from . import api
 from ._backend import Backend
 from ._errors import InvalidError, UnprovenError, coded
 from ._files import absolute
+from ._loops import Loop, Resumed
 from ._pages import Feed, Page, Pages, Position
 from ._waiting import Stream, until
 
@@ -102,16 +103,20 @@ class GroupView(ABC):
 class Group(GroupView):
     """A group, or an invitation to one. The node stays a member whether or not this object is kept.
 
-    It yields the same as `posts`, but a new loop over it goes on where the last has ended.
+    It yields the same as `posts`, but a new loop over it goes on where the last has ended. With a store, it begins
+    with the post at which an exception has left that one.
     """
 
     def __init__(self, node: Client, last: api.Group) -> None:
         self._node, self._last, self._group = node, last, last["group"]
-        self._posts: AsyncIterator[Post] | None = None
+        self._posts: Resumed[Post] | None = None
 
     def __aiter__(self) -> AsyncIterator[Post]:
-        self._posts = self._posts or self.posts()
-        return self._posts
+        return self._resume()
+
+    def _resume(self) -> Loop[Post]:
+        self._posts = self._posts or Resumed(self._node._started(), self.posts())
+        return Loop(self._posts.next)
 
     def _view(self) -> api.Group:
         return self._last

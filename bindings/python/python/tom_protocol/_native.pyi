@@ -1,4 +1,4 @@
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from types import GenericAlias
 from typing import ClassVar, Generic, Literal, TypeVar, final
 
@@ -6,7 +6,19 @@ from typing_extensions import Self, disjoint_base
 
 from ._types import Broadcast, Carrier, Endpoint, Event, Message, Output, Priority, Role, Score, State, Status, Unsettled
 
-__all__ = ["Broadcasts", "Call", "Engine", "Events", "Held", "Line", "Node", "Progress", "Worker", "port_number"]
+__all__ = [
+    "Broadcasts",
+    "Call",
+    "DropWatch",
+    "Engine",
+    "Events",
+    "Held",
+    "Line",
+    "Node",
+    "Progress",
+    "Worker",
+    "port_number",
+]
 
 _T = TypeVar("_T")
 
@@ -90,6 +102,10 @@ class Engine:
 class Call(Generic[_T]):
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
     def cancel(self) -> None: ...
+
+@final
+class DropWatch:
+    def __new__(cls, on_drop: Callable[[bool], object]) -> DropWatch: ...
 
 @final
 class Worker:

@@ -29,6 +29,12 @@ class OwnNode(Backend):
         self.address = self._node.address
         if failure:
             log.warning("the command `tom` and `attach` cannot reach this node: %s", failure)
+        # A folder's settings may turn the store off.
+        self._has_store = (await self.status()).store != "off"
+
+    @property
+    def has_store(self) -> bool:
+        return self._has_store
 
     async def close(self) -> None:
         await self._bridge.close()

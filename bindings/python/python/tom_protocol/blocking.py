@@ -9,16 +9,19 @@ import threading
 import weakref
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import contextmanager
-from functools import wraps
+from functools import partial, wraps
 from typing import Any, Concatenate, Generic, Literal, ParamSpec, TypeVar
 
 from . import _carriers, _errors, _files, _groups, _services, _topics, api
 from ._calls import BlockingCalls
+from ._client import CLOSE_TIMEOUT
 from ._client import Client as AsyncClient
 from ._client import Sending as AsyncSending
 from ._client import attach as attach_async
-from ._closing import calling_thread
-from ._errors import ClosedError
+from ._closing import calling_thread, is_on_purpose
+from ._errors import ClosedError, GoneError
+from ._loops import Run
+from ._native import DropWatch
 from ._streams import StreamWriter
 from ._types import Broadcast, Carrier, Event, Message, State
 
@@ -142,7 +145,11 @@ class Client(BlockingCalls):
         return self if self._client._is_attached() else self.start()
 
     def __exit__(self, *exception: object) -> None:
-        self.close()
+        self._run(partial(self._client._close, on_purpose=exception[0] is None))
+
+    def close(self, *, timeout: float = CLOSE_TIMEOUT) -> None:
+        """Stops the node, or hangs up after `attach`. See `tom_protocol.Client.close`."""
+        self._run(partial(self._client._close, is_on_purpose(), timeout))
 
     @property
     def address(self) -> str:
@@ -153,8 +160,8 @@ class Client(BlockingCalls):
         return self._run(lambda: self._client._call(request))
 
     def messages(self, *, port: str | None = None) -> Iterator[Message]:
-        """Confirms and yields messages until the node closes. Each message goes to one reader."""
-        return _Stream(self, self._client.messages(port=port))
+        """Yields messages until the node closes. See `tom_protocol.Client.messages`."""
+        return _WatchedStream(self, self._client._messages(port).fetch)
 
     def events(self) -> Iterator[Event]:
         """Yields every event from now on."""
@@ -202,7 +209,6 @@ class Client(BlockingCalls):
 
         return Attachment(self, self._run(start))
 
-    close = _blocking(AsyncClient.close)
     send = _wrapping(AsyncClient.send, lambda client, sending: Sending(client, sending))
     submit = _wrapping(AsyncClient.submit, lambda client, sending: Sending(client, sending))
     serve = _wrapping(AsyncClient.serve, lambda client, service: Service(client, service))
@@ -246,6 +252,34 @@ class _Stream(Generic[_T]):
             return self._client._run(self._stream.__anext__)
         except StopAsyncIteration:
             raise StopIteration from None
+
+
+class _WatchedStream(Generic[_T]):
+    """Like `_loops.Loop`. Only the caller's thread refers to it, so it is dropped there."""
+
+    def __init__(self, client: Client, fetch: Callable[[Run], Awaitable[_T]]) -> None:
+        self._client, self._fetch = client, fetch
+        self._begin_run()
+
+    def _begin_run(self) -> None:
+        self._run = Run()
+        self._watch = DropWatch(self._run.end)
+
+    def __iter__(self) -> _WatchedStream[_T]:
+        return _WatchedStream(self._client, self._fetch)
+
+    def __next__(self) -> _T:
+        try:
+            return self._client._run(partial(self._fetch, self._run))
+        except GoneError:
+            raise
+        except (ClosedError, StopAsyncIteration):
+            raise StopIteration from None
+        except BaseException:
+            # A KeyboardInterrupt may come between the two threads, so that the caller never sees what was fetched.
+            self._run.end(by_exception=True)
+            self._begin_run()
+            raise
 
 
 class Sending:
@@ -420,7 +454,7 @@ class Group(_Wrapper[_groups.Group], _groups.GroupView):
         return self._inner._view()
 
     def __iter__(self) -> Iterator[_groups.Post]:
-        return _Stream(self._client, aiter(self._inner))
+        return _WatchedStream(self._client, self._inner._resume().fetch)
 
     def posts(self) -> Iterator[_groups.Post]:
         """Yields the posts of the last day as they have arrived, with this node's own, and then each new one."""

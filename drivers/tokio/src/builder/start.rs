@@ -45,7 +45,8 @@ impl Builder {
         self.complete_settings()?;
         let mut lock = self.step_aside().await?;
         let (identity, file) = self.take_identity()?;
-        let (address, inbox) = (identity.address(), Arc::new(Inbox::default()));
+        let address = identity.address();
+        let inbox = Arc::new(Inbox::new(self.settings.durable));
         // Open the store first. A process that still holds it also holds the port that friends know.
         let (store, records) = self.open_store(address, &inbox).await?;
         self.settings.copied = store.as_ref().is_some_and(Store::was_copied);

@@ -13,7 +13,7 @@ use crate::{Builder, Client, Identity, Outgoing, Peer, Sending};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-fn on_loopback(seed: u8) -> Builder {
+pub(super) fn on_loopback(seed: u8) -> Builder {
     Client::builder()
         .identity(Identity::from_seed([seed; 32]))
         .patience(PATIENCE)
@@ -95,7 +95,11 @@ async fn in_a_program_only_take_handled_proves_without_the_disk() {
     let pair = Pair::new(&place).await;
     let handled = async { pair.hold().await.take_handled() };
     assert!(pair.is_proven_without_disk(handled).await);
-    let next = async { _ = pair.reader.messages().next().await };
+    let next = async {
+        let mut messages = pair.reader.messages();
+        messages.next().await.unwrap();
+        assert!(messages.next().now_or_never().is_none());
+    };
     assert!(!pair.is_proven_without_disk(next).await);
     let take = async { _ = pair.hold().await.take() };
     assert!(!pair.is_proven_without_disk(take).await);

@@ -42,6 +42,7 @@ class Session:
 class Link:
     def __init__(self, path: str, patience: float | None) -> None:
         self.address = ""
+        self.has_store = False
         self.session: Session | None = None
         self.run = 0
         self.on_event: Callable[[Any], None] = lambda _: None
@@ -194,10 +195,11 @@ class Link:
         if await _api_version(main) < _LEAST_API:
             text = f"the node at {self._path} is older than release 0.7; end it with `tom stop`, and start a newer one"
             raise coded(GoneError(text), "unsupported")
-        address = (await main.ask({"do": "status"}))["address"]
+        status = await main.ask({"do": "status"})
+        address = status["address"]
         if self.address not in ("", address):
             raise coded(GoneError(f"the node at {self._path} has another identity now"), "other_identity")
-        self.address = address
+        self.address, self.has_store = address, status["store"] != "off"
         await (await open_one(self.on_event)).ask({"do": "events"})
         await (await open_one(self.on_broadcast)).ask({"do": "broadcasts"})
         multiplexed = await open_one()

@@ -49,6 +49,10 @@ class RunningNode(Backend):
         await self._link.start()
         self.address = self._link.address
 
+    @property
+    def has_store(self) -> bool:
+        return self._link.has_store
+
     async def close(self) -> None:
         try:
             self._requests.flush()
