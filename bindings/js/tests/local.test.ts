@@ -47,7 +47,10 @@ test("messages through a running node are proven both ways, and keep their order
 test("a running node keeps what a program has not finished for the next, and nothing else", async (t) => {
   const { ann, ben, data } = await pair(t);
   t.mock.method(console, "error", () => {});
-  for (const text of ["fails", "slow", "next"]) await ben.send(ann.address, text, { timeout_ms });
+  for (const text of ["fails", "next"]) await ben.send(ann.address, text, { timeout_ms });
+  const cat = await connect(await ann.invite(), { listen: "127.0.0.1:0" });
+  t.after(() => cat.close());
+  for (const text of ["slow", "last"]) await cat.send(ann.address, text, { timeout_ms });
   await new Promise((resolve) =>
     ann.onMessage(async ({ text }) => {
       if (text === "fails") throw new Error("not now");
@@ -57,8 +60,8 @@ test("a running node keeps what a program has not finished for the next, and not
   );
   const heard: string[] = [];
   (await attached(t, data)).onMessage(({ text }) => heard.push(text));
-  await until(() => heard.length >= 2);
-  assert.deepEqual(heard.toSorted(), ["fails", "next"]);
+  await until(() => heard.length >= 3);
+  assert.deepEqual(heard, ["fails", "next", "last"]);
 });
 
 test("calls, streams, topics, groups and files work through a running node", async (t) => {

@@ -226,17 +226,21 @@ test("a full room keeps its members, and one of them cannot fill it", () => {
   assert.equal(members.hear("1", "tab", false), true);
 });
 
-test("a message whose handler throws comes again after growing pauses, and later ones go first", async (t) => {
+// Covers: DRV-50
+test("a message whose handler throws comes again after growing pauses, and only its sender waits", async (t) => {
   const ann = await node(t);
-  const ben = await node(t, [await ann.invite()]);
+  const [ben, cat] = [await node(t, [await ann.invite()]), await node(t, [await ann.invite()])];
   t.mock.method(console, "error", () => {});
   const [tries, handled] = [[] as number[], [] as string[]];
   ann.onMessage(({ text }) => {
-    if (text === "hard" && tries.push(performance.now()) < 3) throw new Error("not now");
+    const fails = text === "hard" && (tries.push(performance.now()) < 3 || !handled.includes("other"));
+    if (fails) throw new Error("not now");
     handled.push(text);
   });
-  await Promise.all(["hard", "easy"].map((text) => ben.send(ann.address, text, { timeout_ms })));
-  assert.deepEqual(handled, ["easy", "hard"]);
+  const sent = ["hard", "easy", "last"].map((text) => ben.send(ann.address, text, { timeout_ms }));
+  await until(() => tries.length > 0);
+  await Promise.all([...sent, cat.send(ann.address, "other", { timeout_ms })]);
+  assert.deepEqual(handled, ["other", "hard", "easy", "last"]);
   const [first = 0, second = 0, third = 0] = tries;
   assert.ok(second - first > 900 && third - second > 1_900, String(tries));
 });

@@ -1,4 +1,4 @@
-/** Hands messages to the application one at a time for each port, and confirms them. */
+/** Hands messages to the application one at a time for each port, and confirms them. Spec DRV-50. */
 
 import type { Message } from "tom-protocol";
 import { keyOf, type Name } from "./backend.js";
@@ -20,9 +20,16 @@ interface Job {
 /** It outlives its handlers, so that a new one waits for the job of the one before. */
 interface Port {
   handler?: Handler;
-  /** The jobs whose turn has come, in order. */
+  /** The jobs that the handler has yet to finish, in order. */
   due: Set<Job>;
+  /** By sender, the failed job that waits for its retry. That sender's later jobs wait behind it. */
+  failed: Map<string, Job>;
   isBusy?: boolean;
+}
+
+function nextJob({ due, failed }: Port): Job | undefined {
+  for (const job of due) if (!failed.has(job.message.from)) return job;
+  return undefined;
 }
 
 export class Inbox {
@@ -44,7 +51,7 @@ export class Inbox {
 
   /** Drops the jobs that are not running. The node's next run hands them out again, perhaps to another program. */
   withdraw(): void {
-    for (const port of this.#ports.values()) port.due.clear();
+    for (const { due } of this.#ports.values()) for (const job of due) if (!job.isRunning) due.delete(job);
     for (const job of this.#jobs.values()) if (!job.isRunning) this.remove(job.message);
   }
 
@@ -58,20 +65,25 @@ export class Inbox {
     this.#queue(job);
   }
 
-  /** A job that is due still runs, since every tab gets every message. */
+  /** A job that is due still runs, since every tab gets every message. One that has failed is not tried again. */
   remove(message: Name): void {
-    clearTimeout(this.#jobs.get(keyOf(message))?.retry);
+    const job = this.#jobs.get(keyOf(message));
     this.#jobs.delete(keyOf(message));
+    const port = job && this.#ports.get(job.message.port);
+    if (!job || port?.failed.get(message.from) !== job) return;
+    port.due.delete(job);
+    this.#endPause(port, job);
   }
 
   /** Returns what ends it. */
   read(name: string | null, handler: Handler): () => void {
-    const port = this.#ports.get(name) ?? { due: new Set() };
+    const port: Port = this.#ports.get(name) ?? { due: new Set(), failed: new Map() };
     if (port.handler) throw new Error("this port has a handler already");
     // The same function may be given again, and an earlier remover must not remove that.
     const own: Handler = (message) => handler(message);
     port.handler = own;
     this.#ports.set(name, port);
+    for (const job of port.failed.values()) this.#endPause(port, job);
     for (const job of this.#jobs.values()) if (job.message.port === name) this.#queue(job);
     return () => {
       if (port.handler !== own) return;
@@ -81,35 +93,47 @@ export class Inbox {
   }
 
   #queue(job: Job): void {
-    clearTimeout(job.retry);
     const port = this.#ports.get(job.message.port);
-    if (!port?.handler) return;
+    if (!port?.handler || job.isHandled) return;
     port.due.add(job);
+    this.#wake(port);
+  }
+
+  #wake(port: Port): void {
     if (port.isBusy) return;
     port.isBusy = true;
     this.link.finishBeforeClose(Promise.resolve().then(() => this.#work(port)));
   }
 
   async #work(port: Port): Promise<void> {
-    for (const job of port.due) {
-      if (!port.handler || this.#isClosed) break;
-      port.due.delete(job);
-      clearTimeout(job.retry);
-      if (job.isHandled) continue;
+    for (let job = nextJob(port); job && port.handler && !this.#isClosed; job = nextJob(port)) {
       job.isRunning = true;
       try {
         await port.handler(job.message);
         job.isHandled = true;
+        port.due.delete(job);
         this.confirm(job.message);
       } catch (error) {
         console.error("a message stays unconfirmed and comes again, because its handler has failed:", error);
-        if (this.#isClosed || !this.#jobs.has(keyOf(job.message))) continue;
-        job.retry = setTimeout(() => this.#queue(job), job.pauseMs);
-        job.pauseMs = Math.min(2 * job.pauseMs, LONGEST_PAUSE_MS);
+        if (this.#isClosed || !this.#jobs.has(keyOf(job.message))) port.due.delete(job);
+        else this.#pause(port, job);
       } finally {
         job.isRunning = false;
       }
     }
     port.isBusy = false;
+  }
+
+  /** Other senders go on, so that one bad message cannot stop a port for everybody. */
+  #pause(port: Port, job: Job): void {
+    port.failed.set(job.message.from, job);
+    job.retry = setTimeout(() => this.#endPause(port, job), job.pauseMs);
+    job.pauseMs = Math.min(2 * job.pauseMs, LONGEST_PAUSE_MS);
+  }
+
+  #endPause(port: Port, job: Job): void {
+    clearTimeout(job.retry);
+    port.failed.delete(job.message.from);
+    this.#wake(port);
   }
 }

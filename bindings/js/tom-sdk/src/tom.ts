@@ -141,8 +141,8 @@ export class Tom {
 
   /**
    * Passes the messages of a port to `handler`, one at a time, and confirms each once the handler has resolved. If
-   * it throws, the message comes again after a pause that grows from 1 s to 30 s, and later ones go first. The request
-   * `open_port` opens a named port. Returns a function that removes the handler.
+   * it throws, the message comes again after a pause that grows from 1 s to 30 s, and its sender's later ones wait
+   * behind it. The request `open_port` opens a named port. Returns a function that removes the handler.
    */
   onMessage(handler: Handler, options: { port?: string | null } = {}): () => void {
     expectFunction("handler", handler);
