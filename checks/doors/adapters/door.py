@@ -97,6 +97,10 @@ class Door(ABC):
     def fail(self) -> None:
         """Gives the next message to a handler that fails."""
 
+    def fail_in_loop(self) -> None:
+        """The same within the door's plain loop over messages, if that is another way of reading."""
+        self.fail()
+
     def take_and_stop(self) -> str:
         """Stops as early as the door allows: during the job if it waits for handlers, and else right after it."""
         text = self.take()

@@ -52,10 +52,16 @@ class Rust(Library):
     def _program(self) -> list[str]:
         return [program("RUST"), str(self.proof_wait_ms)]
 
+    def fail_in_loop(self) -> None:
+        self.ask("fail_in_loop")
+
 
 class Python(Library):
     def _program(self) -> list[str]:
         return [program("PYTHON"), "-I", str(HERE / "python.py")]
+
+    def fail_in_loop(self) -> None:
+        self.ask("fail_in_loop")
 
 
 class NodeJs(Library):

@@ -54,6 +54,10 @@ async def obey(node: Client, order: Any) -> object:
             with suppress(ZeroDivisionError):
                 async with node.hold():
                     raise ZeroDivisionError
+        case "fail_in_loop":
+            with suppress(ZeroDivisionError):
+                async for _ in node.messages():
+                    raise ZeroDivisionError
         case "take_and_stop":
             return await take_and_stop(node)
         case "stop":

@@ -1,5 +1,7 @@
 """A message whose sender has its proof is handled, and after a clean stop only once."""
 
+# Covers: DRV-50
+
 from ..scene import Scene, fill_inbox, restart
 from ..table import situation
 from ..verdicts import expect
@@ -10,7 +12,7 @@ def comes_again(scene: Scene) -> None:
     door = scene.door
     fill_inbox(door, scene.stranger(), "first", "second")
     door.fail()
-    expect("the jobs", sorted([door.take(), door.take()]), ["first", "second"])
+    expect("the jobs", [door.take(), door.take()], ["first", "second"])
 
 
 @situation("failing handler loses nothing in a restart")
@@ -21,6 +23,16 @@ def outlasts_a_restart(scene: Scene) -> None:
     door.stop()
     restart(door)
     expect("the job", door.take(), "first")
+
+
+@situation("failing loop loses nothing in a clean stop")
+def loop_fails(scene: Scene) -> None:
+    door = scene.door
+    fill_inbox(door, scene.stranger(), "first", "second")
+    door.fail_in_loop()
+    door.stop()
+    restart(door)
+    expect("the jobs", [door.take(), door.take()], ["first", "second"])
 
 
 @situation("clean stop runs no job twice")

@@ -55,6 +55,7 @@ impl Door {
             "take" => return Ok(json!(self.hold().await?.take().text())),
             "take_id" => return Ok(json!(self.hold().await?.take().id.to_string())),
             "fail" => drop(self.hold().await?),
+            "fail_in_loop" => drop(self.node.messages().next().await),
             "take_and_stop" => {
                 let text = json!(self.hold().await?.take().text());
                 self.node.clone().shutdown().await;
