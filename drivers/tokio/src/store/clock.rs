@@ -1,6 +1,8 @@
 //! The store's clock. Wall time may be set, or reset by a reboot, while records are stored. A stored reading tells
 //! what it would show otherwise. Spec DRV-31.
 
+mod boot;
+
 use tom_core::api::RecordKind;
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_engine::sorted::LargeMap;
@@ -29,7 +31,7 @@ pub(super) struct Reading {
 impl Reading {
     /// What the wall clock shows.
     fn new(unix: UnixTime) -> Self {
-        let (boot, at) = (clock::boot(), clock::now());
+        let (boot, at) = (boot::id(), clock::now());
         Self { boot, at, unix }
     }
 
@@ -57,7 +59,7 @@ impl Reading {
 
     /// `None` after a reboot.
     fn continued(self) -> Option<UnixTime> {
-        let is_same_boot = self.boot.is_some() && self.boot == clock::boot();
+        let is_same_boot = self.boot.is_some() && self.boot == boot::id();
         is_same_boot.then(|| self.unix.plus(clock::now().since(self.at)))
     }
 }
@@ -105,7 +107,7 @@ pub(super) fn reading(all: &LargeMap<Key, Kept>) -> Reading {
     // The reading is saved seldom, so the last write shows better when the machine last ran.
     let last = all.values().map(|kept| kept.since).max();
     let now = match (told, last) {
-        (Some(told), Some(last)) if told.boot != clock::boot() => told.now().max(last),
+        (Some(told), Some(last)) if told.boot != boot::id() => told.now().max(last),
         (Some(told), _) => told.now(),
         (None, _) => clock::unix(),
     };

@@ -11,7 +11,7 @@ fn near(a: UnixTime, b: u64) -> bool {
 
 #[test]
 fn reading_goes_on_while_the_machine_runs() {
-    let boot = clock::boot();
+    let boot = boot::id();
     assert!(boot.is_some() || !cfg!(target_os = "linux"));
     let then = UnixTime::from_secs(clock::unix().as_secs() - 2 * DAY);
     let reading = Reading::new(then);
