@@ -1,4 +1,4 @@
-//! Tells a file from its copies. Neither its creation time nor its inode changes when it is renamed.
+//! Tells a file from its copies. Neither its creation time nor its inode changes when it is renamed. Spec DRV-50.
 
 use std::fs::{self, Metadata};
 use std::io;
@@ -37,11 +37,32 @@ fn created(path: &Path, about: &Metadata) -> Option<Duration> {
     about.created().ok()?.duration_since(UNIX_EPOCH).ok()
 }
 
+/// Whether a file may have another inode each time that its file system is mounted.
+#[cfg(any(target_os = "linux", target_os = "android"))]
+fn renumbers_inodes(path: &Path) -> bool {
+    const FAT: u32 = 0x4d44;
+    const EXFAT: u32 = 0x2011_bab0;
+    const FUSE: u32 = 0x6573_5546;
+    const CIFS: u32 = 0xff53_4d42;
+    const SMB2: u32 = 0xfe53_4d42;
+    const PLAN_9: u32 = 0x0102_1997;
+    let kinds = [FAT, EXFAT, FUSE, CIFS, SMB2, PLAN_9];
+    rustix::fs::statfs(path).is_ok_and(|disk| kinds.contains(&(disk.f_type as u32)))
+}
+
+#[cfg(all(unix, not(any(target_os = "linux", target_os = "android"))))]
+const fn renumbers_inodes(_path: &Path) -> bool {
+    false
+}
+
 pub(super) fn mark_of(path: &Path) -> io::Result<Mark> {
     let about = fs::metadata(path)?;
     let since_epoch = created(path, &about);
     #[cfg(unix)]
-    let inode = std::os::unix::fs::MetadataExt::ino(&about);
+    let inode = match since_epoch {
+        Some(_) if renumbers_inodes(path) => 0,
+        _ => std::os::unix::fs::MetadataExt::ino(&about),
+    };
     #[cfg(not(unix))]
     let inode = 0;
     Ok(mark(
@@ -50,13 +71,13 @@ pub(super) fn mark_of(path: &Path) -> io::Result<Mark> {
     ))
 }
 
-/// The time counts where both know it, or nothing else is stored, since inodes are reused, and change on some
-/// file systems.
+/// Each part counts where both know it: inodes are reused, and backup programs put creation times back.
 pub(super) fn is_same_file(stored: Mark, found: Mark) -> bool {
     let (stored_time, stored_inode) = parts(stored);
     let (time, inode) = parts(found);
     if stored_time != 0 && (time != 0 || stored_inode == 0) {
-        stored_time == time
+        let knows_inodes = stored_inode != 0 && inode != 0;
+        stored_time == time && (!knows_inodes || stored_inode == inode)
     } else {
         stored_inode == inode
     }
@@ -75,7 +96,13 @@ mod tests {
             assert!(views.iter().all(|stored| is_same_file(*stored, found)));
         }
         assert!(is_same_file(mark(TIME, 0), mark(TIME, 7)));
-        assert!(is_same_file(mark(TIME, 8), mark(TIME, 7)));
+        assert!(is_same_file(mark(TIME, 8), mark(TIME, 0)));
+    }
+
+    // Covers: DRV-50
+    #[test]
+    fn a_restored_file_is_another_even_with_its_old_creation_time() {
+        assert!(!is_same_file(mark(TIME, 8), mark(TIME, 7)));
     }
 
     #[test]
