@@ -166,6 +166,8 @@ fn status(py: Python<'_>, report: Report) -> Object {
         report.store.name(),
         report.role.name(),
         score(py, report.score)?,
+        report.store_error,
+        report.store_damage,
     );
     make(py, "Status", fields)
 }

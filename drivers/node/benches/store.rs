@@ -77,7 +77,7 @@ fn fill(store: &mut Store, woken: &Receiver<()>, count: u32, expiry: u64) {
             store.answers(&mut answers);
         }
     }
-    let durable = |answer: &Answer| matches!(answer, Answer::Persisted { ok: true, .. });
+    let durable = |answer: &Answer| matches!(answer, Answer::Persisted { .. });
     assert!(answers.len() == count as usize && answers.iter().all(durable));
 }
 
@@ -114,7 +114,7 @@ fn outbox(path: &Path) {
             assert!(
                 answers
                     .drain(..)
-                    .all(|answer| matches!(answer, Answer::Persisted { ok: true, .. }))
+                    .all(|answer| matches!(answer, Answer::Persisted { .. }))
             );
         }
         let count = f64::from(batch) * 1e3;

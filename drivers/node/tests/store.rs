@@ -6,7 +6,7 @@ use std::io::Write;
 use std::process::Command;
 use std::time::Duration;
 
-use crate::common::{Dir, Node, SOMEBODY, run, tom, wait_for};
+use crate::common::{Dir, Node, SOMEBODY, run, status, tom, wait_for};
 use serde_json::Value;
 use tom::api::Event;
 use tom::{Client, Identity, Outgoing, StoreHealth};
@@ -234,6 +234,81 @@ async fn a_store_on_a_small_disk_makes_room_for_more_than_the_disk_holds() {
         client.recall(sent.unwrap().unwrap().id()).await.unwrap();
     }
     client.shutdown().await;
+}
+
+const LOCAL: [&str; 3] = ["--listen", "127.0.0.1:0", "--no-lan"];
+
+/// A text of 1,000 bytes.
+fn numbered(number: usize) -> String {
+    format!("{number:01000}")
+}
+
+/// Has so many messages proven by this node, and returns their sender.
+async fn send_unread(dir: &Dir, node: &Node, count: usize) -> Client {
+    let builder = Client::builder().identity(Identity::from_seed([1; 32]));
+    let builder = builder.listen("127.0.0.1:0".parse().unwrap()).open(false);
+    let sender = builder.peer(node.peer.parse().unwrap());
+    let sender = sender.start().await.unwrap();
+    // A stranger would be slowed.
+    let (code, _, err) = dir.run(&["name", "ann", &sender.address().to_string()]);
+    assert_eq!(code, 0, "{err}");
+    let mut all = Vec::new();
+    for number in 0..count {
+        let message = Outgoing::new(node.address().parse().unwrap(), numbered(number));
+        all.push(sender.submit(message).await.unwrap());
+    }
+    for mut sending in all {
+        assert!(sending.wait(Duration::from_secs(120)).await.is_delivered());
+    }
+    sender
+}
+
+fn read_numbers(dir: &Dir, count: usize) -> Vec<usize> {
+    let (code, out, err) = dir.run(&["--json", "listen", "--count", &count.to_string()]);
+    assert_eq!(code, 0, "{err}");
+    let number = |line: &str| {
+        let message: Value = serde_json::from_str(line).unwrap();
+        message["text"].as_str().unwrap().parse().unwrap()
+    };
+    out.lines().map(number).collect()
+}
+
+// Covers: DRV-50
+#[tokio::test(flavor = "multi_thread")]
+async fn proven_mail_is_read_once_on_a_wholly_full_disk_also_across_a_kill() {
+    let Some(disk) = Disk::new("read-full") else {
+        return;
+    };
+    let node = Node::start(&disk.0, &LOCAL);
+    let sender = send_unread(&disk.0, &node, 600).await;
+    disk.fill();
+    for _ in 0..10 {
+        let refused = Outgoing::new(node.address().parse().unwrap(), vec![b'x'; 60_000]);
+        sender.submit(refused).await.unwrap();
+    }
+    wait_for("a store that fails", || status(&disk.0)["store"] == "fails");
+    let (_, out, _) = disk.0.run(&["status"]);
+    assert!(out.contains("its disk is too full"), "{out}");
+    sender.shutdown().await;
+    let mut numbers = read_numbers(&disk.0, 300);
+    drop(node);
+    let _node = Node::start(&disk.0, &LOCAL);
+    numbers.extend(read_numbers(&disk.0, 300));
+    numbers.sort_unstable();
+    assert_eq!(numbers, Vec::from_iter(0..600));
+}
+
+// Covers: DRV-50
+#[test]
+fn the_status_reports_a_store_that_was_deleted() {
+    let dir = Dir::new("deleted");
+    assert_eq!(dir.run(&["send", SOMEBODY, "hi", "--no-wait"]).0, 0);
+    fs::remove_file(dir.path().join("store")).unwrap();
+    let (_, _, err) = dir.run(&["outbox"]);
+    assert!(err.contains("was deleted"), "{err}");
+    let _node = Node::start(&dir, &LOCAL);
+    let (_, out, _) = dir.run(&["status"]);
+    assert!(out.contains("was deleted"), "{out}");
 }
 
 #[test]

@@ -392,7 +392,7 @@ impl Held {
     }
 
     /// Confirms the message and waits until the [store](crate::Builder::store) has recorded that. If the process is
-    /// killed earlier, the message comes again with the same id.
+    /// killed earlier, the message comes again with the same id. So may one that arrived while the disk was full.
     ///
     /// # Errors
     /// The node was shut down before the confirmation was durable, or its store has taken nothing for 30 s. The message

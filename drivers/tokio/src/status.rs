@@ -50,6 +50,10 @@ pub struct Report {
     pub queues: Option<tom_engine::api::reply::Queues>,
     /// Whether messages survive the process.
     pub store: StoreHealth,
+    /// Why the store fails at present, such as a full disk, and what to do.
+    pub store_error: Option<String>,
+    /// The damage that this run has found in the store, and what is lost. The text follows the words "the store".
+    pub store_damage: Option<String>,
     /// Whether the node found at its start that its store was copied or restored from a backup. Make sure that no node
     /// runs on the other copy.
     pub copied: bool,
@@ -81,7 +85,7 @@ pub enum StoreHealth {
     Off,
     /// Writes succeed.
     Works,
-    /// Writes fail, for example because the disk is full. Messages wait.
+    /// Writes fail, for example because the disk is full. New messages wait, and stored ones can be read.
     Fails,
 }
 

@@ -29,8 +29,11 @@ class OwnNode(Backend):
         self.address = self._node.address
         if failure:
             log.warning("the command `tom` and `attach` cannot reach this node: %s", failure)
+        status = await self.status()
+        if status.store_damage:
+            log.warning("the store %s", status.store_damage)
         # A folder's settings may turn the store off.
-        self._has_store = (await self.status()).store != "off"
+        self._has_store = status.store != "off"
 
     @property
     def has_store(self) -> bool:

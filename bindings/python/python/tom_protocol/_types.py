@@ -99,6 +99,10 @@ class Status:
     store: Literal["off", "works", "fails"]
     role: Role
     score: Score
+    store_error: str | None = None
+    """Why the store fails at present, such as a full disk."""
+    store_damage: str | None = None
+    """The damage that this run has found in the store, and what is lost."""
 
 
 @dataclass(frozen=True, slots=True)

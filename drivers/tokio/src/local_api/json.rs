@@ -53,6 +53,8 @@ pub async fn status(client: &Client) -> Result<Value, Error> {
         carriers,
         waiting: report.waiting as u64,
         store: report.store.name().into(),
+        store_error: report.store_error,
+        store_damage: report.store_damage,
         copied: report.copied,
         proxy_error: report.proxy_error,
     };

@@ -45,6 +45,8 @@ answers! {
         /// The messages that no application has taken.
         waiting: u64,
         store: String,
+        store_error: Option<String>,
+        store_damage: Option<String>,
         copied: bool,
         reachability: Reachability,
         radio: Option<Radio>,

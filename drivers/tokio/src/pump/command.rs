@@ -152,17 +152,19 @@ impl Pump {
             return;
         }
         self.drain();
+        let ids: Vec<_> = confirmed.iter().map(|message| message.id).collect();
         for Confirmed { id, how } in confirmed.drain(..) {
             let _may_have_expired = match how {
                 Taken::Handled => self.engine.confirm_handled(self.now, id),
                 Taken::InMemory | Taken::ForGood(_) => self.engine.confirm(self.now, id),
             };
             if let Taken::ForGood(gone) = how {
-                self.on_durable
+                self.on_confirmed
                     .push(Box::new(move |durable| _ = gone.send(durable)));
             }
         }
         self.drain_confirmations();
+        self.note_taken(&ids);
     }
 
     pub(super) fn command(&mut self, command: Command) {
@@ -247,6 +249,8 @@ impl Pump {
             waiting: self.inbox.waiting() + unread,
             queues,
             store,
+            store_error: self.store.as_ref().and_then(Store::error),
+            store_damage: self.store.as_ref().and_then(Store::damage),
             copied: self.store.as_ref().is_some_and(Store::may_have_a_twin),
             twin,
             clock_ahead: core.clock_ahead(),

@@ -93,6 +93,9 @@ pub(crate) struct Pump {
     /// Callbacks to run once this round's records are durable.
     on_durable: Vec<Callback>,
     unsynced: Unsynced,
+    /// The same for those that wait only for confirmations, which a full disk does not hold up.
+    on_confirmed: Vec<Callback>,
+    unsynced_confirmations: Unsynced,
     /// The outputs being drained follow from the application's confirmations.
     is_confirming: bool,
     receipts: Receipts<Transmit>,
@@ -155,6 +158,8 @@ impl Pump {
             warned_full: [false; 2],
             on_durable: Vec::new(),
             unsynced: Unsynced::default(),
+            on_confirmed: Vec::new(),
+            unsynced_confirmations: Unsynced::default(),
             is_confirming: false,
             receipts: Receipts::new(),
             now,
@@ -173,7 +178,7 @@ impl Pump {
 
     async fn stop(mut self) {
         self.send_due_receipts(self.now.plus(receipts::DELAY));
-        self.unsynced.run(self.now);
+        self.run_synced();
         self.flush(&mut Vec::new());
         self.engine.announce_stop(self.now);
         self.media.flush(&mut self.engine, &mut Vec::new());
@@ -189,6 +194,7 @@ impl Pump {
             // The caller of shutdown may reopen the file at once.
             let _ended = tokio::task::spawn_blocking(move || drop(store)).await;
             self.unsynced.run(self.now);
+            self.unsynced_confirmations.run(self.now);
         }
         self.identity_lock = IdentityLock::default();
         if let Some(reply) = self.shutdown {

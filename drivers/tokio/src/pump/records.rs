@@ -1,6 +1,6 @@
 //! Restores the store's records, and tells the engine what has become durable. Spec: driver, "Records".
 
-use tom_core::api::{Record, RecordKey, RecordKind};
+use tom_core::api::{DeliveryId, Record, RecordKey, RecordKind};
 use tom_core::time::UnixTime;
 use tom_engine::StoreKey;
 
@@ -93,7 +93,7 @@ impl Pump {
 
     /// Spec DRV-28.
     pub(super) fn store_answers(&mut self) {
-        self.unsynced.run(self.now);
+        self.run_synced();
         let mut answers = Vec::new();
         if let Some(store) = &self.store {
             store.answers(&mut answers);
@@ -116,10 +116,10 @@ impl Pump {
     }
 
     fn feed_answer(&mut self, answer: Answer) {
-        if let Answer::Persisted { key, version, ok } = answer {
-            let _restoring_has_ended = self.engine.stored(self.now, key.into(), version, ok);
-        } else if let Answer::PersistedAbove { key, version, ok } = answer {
-            let _never_refused = self.engine.stored(self.now, key, version, ok);
+        if let Answer::Persisted { key, version } = answer {
+            let _restoring_has_ended = self.engine.stored(self.now, key.into(), version, true);
+        } else if let Answer::PersistedAbove { key, version } = answer {
+            let _never_refused = self.engine.stored(self.now, key, version, true);
         } else {
             self.engine.set_store_fails(answer == Answer::Fails);
         }
@@ -132,23 +132,41 @@ impl Pump {
         self.is_confirming = false;
     }
 
+    /// Runs the callbacks whose records are durable or overdue.
+    pub(super) fn run_synced(&mut self) {
+        self.unsynced.run(self.now);
+        self.unsynced_confirmations.run(self.now);
+    }
+
+    /// Lets the store remove confirmed messages even while it refuses other changes. Spec DRV-50.
+    pub(super) fn note_taken(&self, ids: &[DeliveryId]) {
+        if let Some(store) = self.store.as_ref().filter(|_| self.stores_messages()) {
+            store.note_taken(ids);
+        }
+    }
+
     /// Is told when all confirmations so far are durable.
     #[cfg(feature = "local-api")]
     pub(crate) fn once_durable(&mut self) -> tokio::sync::oneshot::Receiver<super::Durable> {
         let (tell, durable) = tokio::sync::oneshot::channel();
-        self.on_durable
+        self.on_confirmed
             .push(Box::new(move |result| _ = tell.send(result)));
         durable
     }
 
     /// Commits this round's records, and runs the callbacks once they are durable, or at once without a store.
     pub(super) fn run_on_durable(&mut self) {
-        if !self.on_durable.is_empty() {
-            let callbacks = std::mem::take(&mut self.on_durable);
-            if let Some(store) = self.store.as_ref().filter(|_| self.stores_messages()) {
-                return store.then(self.unsynced.add(self.now, callbacks));
+        let on_durable = std::mem::take(&mut self.on_durable);
+        let on_confirmed = std::mem::take(&mut self.on_confirmed);
+        if let Some(store) = self.store.as_ref().filter(|_| self.stores_messages()) {
+            if !on_confirmed.is_empty() {
+                store.then_taken(self.unsynced_confirmations.add(self.now, on_confirmed));
             }
-            for callback in callbacks {
+            if !on_durable.is_empty() {
+                return store.then(self.unsynced.add(self.now, on_durable));
+            }
+        } else {
+            for callback in on_durable.into_iter().chain(on_confirmed) {
                 callback(Ok(()));
             }
         }

@@ -12,6 +12,7 @@ use tom_engine::sorted::LargeMap;
 
 use super::cipher::Cipher;
 use super::decisions::SecondCopy;
+use super::disk;
 use super::files::{Files, Location, PUT_BACK};
 use super::keys::Keys;
 use super::log::aside;
@@ -77,7 +78,7 @@ pub(crate) fn has_form(store: &Path, owner: &PublicKey, form: Form) -> bool {
         return false;
     };
     let is_under = |path: &Path, keys: &[[u8; 32]]| {
-        let condition = fs::File::open(path).and_then(|file| Head::examine(&file, owner));
+        let condition = disk::open_to_read(path).and_then(|file| Head::examine(&file, owner));
         let fits = match condition {
             Ok(Condition::Whole(head)) => {
                 let mut ciphers = keys.iter().map(|key| binding.cipher(key, form));
@@ -104,7 +105,7 @@ pub(crate) fn plain_files(store: &Path, owner: &PublicKey) -> Vec<PathBuf> {
         store.to_owned(),
         SecondCopy::beside(store, owner).path().into(),
     ];
-    paths.retain(|path| upgrade::is_database(path) || fs::File::open(path).is_ok_and(is_plain));
+    paths.retain(|path| upgrade::is_database(path) || disk::open_to_read(path).is_ok_and(is_plain));
     paths
 }
 
@@ -125,7 +126,7 @@ pub(crate) fn convert(store: &Path, owner: &PublicKey, form: Form) -> Result<(),
     let renewed = files.write(&mut changes).and_then(|()| files.renew());
     renewed.map_err(|error| failed(store, &error))?;
     for path in [store, SecondCopy::beside(store, owner).path()] {
-        let _usually_absent = fs::remove_file(aside(path));
+        let _usually_absent = disk::remove(&aside(path));
     }
     files.close();
     Ok(())

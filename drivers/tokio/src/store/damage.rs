@@ -1,4 +1,4 @@
-//! What was found damaged when a store was opened, in words for its user.
+//! What was found damaged in a store, in words for its user.
 
 use std::fmt;
 
@@ -12,6 +12,10 @@ pub(super) enum Damage {
     Wrapping,
     /// So many bytes of the store's log.
     Bytes(u64),
+    /// So many of its records, while it was open.
+    Records(u64),
+    /// The store's file is gone, and its key is not.
+    Missing,
     /// The store ended within its head.
     Everything,
     /// The store lacks a commit that the second copy of the decisions has.
@@ -26,7 +30,11 @@ impl Damage {
     /// Whether the store's own records are incomplete.
     pub(super) const fn loses_records(self) -> bool {
         match self {
-            Self::Bytes(_) | Self::Everything | Self::Outdated => true,
+            Self::Bytes(_)
+            | Self::Records(_)
+            | Self::Missing
+            | Self::Everything
+            | Self::Outdated => true,
             Self::Wrapping | Self::SecondCopy | Self::Decisions => false,
         }
     }
@@ -43,6 +51,19 @@ impl fmt::Display for Damage {
             Self::Bytes(bytes) => write!(
                 f,
                 "was damaged, and all but {bytes} bytes of it are saved: {MESSAGES_AT_RISK}"
+            ),
+            Self::Records(0) => write!(
+                f,
+                "was damaged while in use, and has lost no record so far: check its disk"
+            ),
+            Self::Records(count) => write!(
+                f,
+                "was damaged while in use, and has lost {count} of its records, which may be waiting messages, posts \
+                 or offers of files: check its disk"
+            ),
+            Self::Missing => write!(
+                f,
+                "was deleted or moved away: its waiting messages, posts and offers of files are lost"
             ),
             Self::Everything => write!(
                 f,

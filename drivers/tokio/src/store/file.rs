@@ -5,7 +5,7 @@
 //! crash at any point, one file is whole and its key exists.
 
 use std::fs;
-use std::io::{self, Read};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -126,14 +126,27 @@ impl File {
     /// file. After an error the file is unchanged.
     pub(super) fn renew(&mut self, now: UnixTime) -> io::Result<()> {
         self.settle()?;
-        if !is_same_file(self.log.head.file, mark_of(&self.path)?) {
-            return Err(io::Error::other("another file has taken its place"));
-        }
+        self.check_place()?;
         let cipher = add_key(&self.path, &mut self.keys)?;
         let is_alive = |kept: &Kept| kept.end_secs() >= now.as_secs();
         self.log.renew(&self.path, &self.owner, cipher, is_alive)?;
         self.settled = false;
         self.settle()
+    }
+
+    /// A renewal must replace no other file. It does bring back one that was deleted beside its key.
+    fn check_place(&self) -> io::Result<()> {
+        match mark_of(&self.path) {
+            Ok(mark) if is_same_file(self.log.head.file, mark) => Ok(()),
+            Ok(_) => Err(io::Error::other("another file has taken its place")),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                Keys::peek(&self.path, &self.log.head.key)?.ok_or(error)?;
+                let path = self.path.display();
+                tracing::warn!("the store {path} was deleted while in use, and is written anew");
+                Ok(())
+            }
+            Err(error) => Err(error),
+        }
     }
 
     /// The form that the next renewal gives it.
@@ -174,14 +187,15 @@ impl File {
         heads(&mut self.log).map_err(|error| unreadable(&self.path, &error))
     }
 
-    /// Commits the changes atomically. After an error the file has to be opened again.
+    /// Commits the changes atomically.
     pub(super) fn write(&mut self, changes: &LargeMap<Key, Change>) -> io::Result<()> {
         self.settle()?;
+        self.log.commit(changes)?;
         for key in [clock::KEY, clock::UNCONFIRMED] {
             self.confirmed
                 .note(key, changes.get(&key).and_then(Option::as_ref));
         }
-        self.log.commit(changes)
+        Ok(())
     }
 }
 
@@ -231,12 +245,12 @@ fn add_key(path: &Path, keys: &mut Keys) -> io::Result<Cipher> {
 /// Where a directory cannot be synced, a power cut may undo a rename although the old key is erased.
 pub(super) fn repeat_lost_rename(path: &Path, keys: &mut Keys) -> io::Result<()> {
     let mut has_key = |path: &Path| {
-        let head = Head::read(&fs::File::open(path).ok()?).ok()?;
+        let head = Head::read(&disk::open_to_read(path).ok()?).ok()?;
         (head.version <= VERSION).then(|| keys.find(&head.key).is_some())
     };
     let new = log::aside(path);
     if has_key(&new) == Some(true) && has_key(path) == Some(false) {
-        fs::rename(new, path)?;
+        disk::rename(&new, path)?;
     }
     Ok(())
 }
@@ -267,14 +281,11 @@ pub(super) fn open_private(path: &Path) -> Result<fs::File, Error> {
 /// Refuses a file that is not this identity's store.
 pub(super) fn open_log(path: &Path, owner: &PublicKey) -> Result<(fs::File, Head), Error> {
     let failed = |error: io::Error| unreadable(path, &error);
-    let (file, mut magic) = (open_private(path)?, Vec::new());
+    let (file, mut magic) = (open_private(path)?, [0; head::MAGIC.len()]);
     if file.metadata().map_err(failed)?.is_file() {
-        (&file)
-            .take(head::MAGIC.len() as u64)
-            .read_to_end(&mut magic)
-            .map_err(failed)?;
+        disk::read_at(&file, 0, &mut magic).map_err(failed)?;
     }
-    if magic != head::MAGIC {
+    if magic != *head::MAGIC {
         return Err(refused(
             path,
             "it is no store of a node",

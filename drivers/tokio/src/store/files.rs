@@ -19,7 +19,7 @@ use super::keys::Keys;
 use super::log::Log;
 use super::record::{Change, Kept, Key};
 use super::refusal::{failed, unreadable};
-use super::repair::{INCOMPLETE, repair};
+use super::repair::{INCOMPLETE, repair, replace_if_gone};
 use super::upgrade::upgrade;
 use crate::error::Error;
 
@@ -83,15 +83,26 @@ impl Files {
             made.map_err(|error| failed(path, &error))?;
             return Self::reopen(location);
         }
-        let open = || Ok((upgrade(location)?, File::open_or_make(path, owner)?));
+        let missing = replace_if_gone(path, owner)?;
+        Self::open_or_repair(location, File::open_or_make, missing)
+    }
+
+    fn open_or_repair(
+        location: &Location,
+        open_file: fn(&Path, &PublicKey) -> Result<File, Error>,
+        known: Option<Damage>,
+    ) -> Result<Self, Error> {
+        let Location { path, owner, .. } = location;
+        let open = || Ok((upgrade(location)?, open_file(&resolve(path), owner)?));
         let ((was_a_copy, file), damage) = match open() {
             Err(refusal @ Error::Store { .. }) => {
                 let repaired = repair(&resolve(path), owner);
                 let repaired = repaired.map_err(|error| unreadable(path, &error))?;
-                let damage = repaired.ok_or(refusal)?;
-                (open()?, Some(damage))
+                let repaired = repaired.ok_or(refusal)?;
+                let in_place = repaired.in_place.map(|file| Ok((false, file)));
+                (in_place.unwrap_or_else(open)?, Some(repaired.damage))
             }
-            opened => (opened?, None),
+            opened => (opened?, known),
         };
         let mut files = Self::join(location, First::File(Box::new(file)), damage)?;
         if let Some(file) = files.file_mut() {
@@ -119,18 +130,15 @@ impl Files {
         Some(all)
     }
 
-    /// Opens them after a failed write. A missing store is not made anew, since that would hide the loss of durable
+    /// Opens them after a failed write or a repair. A missing store is not made anew, since that would hide the loss of durable
     /// data.
     pub(super) fn reopen(location: &Location) -> Result<Self, Error> {
-        let Location { path, owner, .. } = location;
+        if location.has_file {
+            return Self::open_or_repair(location, File::open, None);
+        }
         upgrade(location)?;
-        let first = if location.has_file {
-            First::File(Box::new(File::open(&resolve(path), owner)?))
-        } else {
-            let _lock = patiently(|| Keys::open(path))?;
-            First::Missing { _lock }
-        };
-        Self::join(location, first, None)
+        let _lock = patiently(|| Keys::open(&location.path))?;
+        Self::join(location, First::Missing { _lock }, None)
     }
 
     fn join(
@@ -172,8 +180,10 @@ impl Files {
         if location.has_file {
             note_lacking(&in_store, &chosen, &mut lacking);
         }
-        if is_outdated || in_store.is_damaged {
+        if is_outdated || in_store.is_damaged || in_second.is_damaged {
             lacking.insert(INCOMPLETE, None);
+        }
+        if is_outdated || in_store.is_damaged {
             lacking.insert(PUT_BACK, Some(Kept::lasting(Vec::new())));
         }
         if is_latest_a_copy {
@@ -246,12 +256,13 @@ impl Files {
         Ok(all)
     }
 
-    /// Commits the changes, after adding what the files lack. After an error they have to be opened again.
+    /// Commits the changes, after adding what the files lack. After an error they have to be opened again,
+    /// unless the disk is full. The changes then still have all that the files lack.
     pub(super) fn write(&mut self, changes: &mut LargeMap<Key, Change>) -> io::Result<()> {
         for (key, change) in std::mem::take(&mut self.lacking) {
             changes.entry(key).or_insert(change);
         }
-        let is_for_both = |key: &Key| is_decision(key) || *key == GENERATION;
+        let is_for_both = |key: &Key| is_decision(key) || [GENERATION, INCOMPLETE].contains(key);
         if changes.keys().any(is_for_both) {
             self.generation = self.generation.saturating_add(1);
             changes.insert(GENERATION, Some(generation_record(self.generation)));
@@ -272,9 +283,22 @@ impl Files {
         Ok(())
     }
 
-    /// A record of the store's own file.
-    pub(super) fn get(&mut self, key: &Key) -> io::Result<Option<Kept>> {
-        self.file_mut().map_or(Ok(None), |file| file.log.get(key))
+    /// Commits removals of messages alone. The store's file has room for these.
+    pub(super) fn remove_messages(&mut self, removals: &LargeMap<Key, Change>) -> io::Result<()> {
+        self.file_mut().map_or(Ok(()), |file| file.write(removals))
+    }
+
+    /// The log of the store's own file.
+    pub(super) fn log_mut(&mut self) -> Option<&mut Log> {
+        self.file_mut().map(|file| &mut file.log)
+    }
+
+    /// The same, for reading only. The lock is released.
+    pub(super) fn into_log(self) -> Option<Log> {
+        match self.first {
+            First::File(file) => Some(file.log),
+            First::Missing { .. } => None,
+        }
     }
 
     pub(super) fn has(&self, key: &Key) -> bool {
@@ -292,8 +316,13 @@ impl Files {
         each.min().unwrap_or(u64::MAX)
     }
 
-    pub(super) fn is_bloated(&self) -> bool {
-        self.logs().any(Log::is_bloated)
+    pub(super) fn is_renewal_urgent(&self) -> bool {
+        self.logs().any(Log::is_renewal_urgent)
+    }
+
+    /// Whether a renewal has left damage out. They then have to be opened again.
+    pub(super) fn was_repaired(&self) -> bool {
+        self.logs().any(|log| log.was_repaired)
     }
 
     /// The form that the next renewal gives them.

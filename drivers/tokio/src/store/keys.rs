@@ -2,7 +2,7 @@
 //! the file system has left copies of the store's blocks.
 
 use std::fs;
-use std::io::{self, Read};
+use std::io;
 use std::path::Path;
 
 use tom_host::{beside, is_private, random};
@@ -80,16 +80,13 @@ impl Keys {
         if is_new {
             tom_host::leave_to_owner(&file, &path);
         }
-        let mut lock = Locked::new(file).ok_or_else(|| Error::StoreInUse(store.into()))?;
-        let file = &mut lock.file;
+        let lock = Locked::new(file).ok_or_else(|| Error::StoreInUse(store.into()))?;
+        let file = &lock.file;
         if !is_private(&file.metadata().map_err(failed)?) {
             return Err(refusal::open_to_others(&path));
         }
         let mut bytes = Zeroizing::new([0; LEN]);
-        let mut len = 0;
-        while let read @ 1.. = file.read(&mut bytes[len..]).map_err(failed)? {
-            len += read;
-        }
+        let len = disk::read_at(file, 0, &mut *bytes).map_err(failed)?;
         // A power cut while it was made may leave zeros.
         let label = &bytes[..len.min(MAGIC.len())];
         let is_labelled = MAGIC.starts_with(label) || bytes.iter().all(|byte| *byte == 0);
@@ -106,8 +103,10 @@ impl Keys {
 
     /// Reads the keys without taking the lock.
     pub(super) fn stored(store: &Path) -> io::Result<Zeroizing<Vec<[u8; KEY]>>> {
-        let bytes = Zeroizing::new(fs::read(beside(store, ".key"))?);
-        let (keys, _) = bytes.get(MAGIC.len()..).unwrap_or_default().as_chunks();
+        let file = disk::open_to_read(&beside(store, ".key"))?;
+        let mut bytes = Zeroizing::new([0; LEN]);
+        let len = disk::read_at(&file, 0, &mut *bytes)?;
+        let (keys, _) = bytes.get(MAGIC.len()..len).unwrap_or_default().as_chunks();
         Ok(Zeroizing::new(keys.to_vec()))
     }
 

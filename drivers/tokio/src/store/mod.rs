@@ -7,12 +7,16 @@
 //! | file | subject |
 //! |---|---|
 //! | `mod.rs` | the store as the pump sees it |
-//! | `writer.rs` | the thread, and what gathers for it |
+//! | `writer.rs`, `batch.rs` | the thread, and what gathers for it |
+//! | `keeper.rs` | the thread's work, also on a disk that is full or fails |
+//! | `renewals.rs` | when the files are written anew |
+//! | `mail.rs` | which records are messages |
 //! | `clock.rs` | the time that records go by |
 //! | `offline.rs` | what waits in it while no node runs |
 //! | `files.rs` | both files as one |
 //! | `decisions/` | the second file, and which copy counts |
-//! | `repair.rs`, `damage.rs` | what is saved of a damaged store, and what its user is told |
+//! | `repair.rs` | what is saved of a damaged store |
+//! | `damage.rs`, `health.rs` | what its user is told |
 //! | `file.rs` | the file: how it is opened, and renewed so that what was removed is gone |
 //! | `log/` | the log in it |
 //! | `record.rs`, `cipher.rs` | a record's bytes, and how they are encrypted |
@@ -22,6 +26,7 @@
 //! | `upgrade/` | converts the formats of earlier releases |
 //! | `refusal.rs` | why a store is refused, and what to do about it |
 
+mod batch;
 pub(crate) mod binding;
 pub(crate) mod cipher;
 mod clock;
@@ -30,33 +35,40 @@ mod decisions;
 pub(crate) mod disk;
 mod file;
 mod files;
+mod health;
+mod keeper;
 mod keys;
 mod log;
+mod mail;
 mod offline;
 mod original;
 mod record;
 mod refusal;
+mod renewals;
 mod repair;
 mod upgrade;
 mod writer;
 
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 
-use tom_core::api::{Record, RecordKey};
+use tom_core::api::{DeliveryId, Record, RecordKey};
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, UnixTime};
 use tom_engine::{Engine, StoreKey};
 
 use crate::error::Error;
+use crate::lock::lock;
+pub use batch::Answer;
 pub use decisions::{export_decisions, import_decisions};
 use files::{Files, Location, PUT_BACK};
+use health::Health;
+use keeper::Keeper;
 pub use offline::sign_retirement;
 pub(crate) use offline::{answer, outbox};
 pub use record::Kept;
 use record::Key;
-pub use writer::Answer;
 use writer::Queue;
 
 /// A node's open store. Dropping it writes pending changes and closes the file.
@@ -64,6 +76,7 @@ use writer::Queue;
 pub struct Store {
     queue: Arc<Queue>,
     writer: Option<JoinHandle<()>>,
+    health: Arc<Mutex<Health>>,
     /// The position of the next new record.
     next: u64,
     /// The engine's records that come before the core's.
@@ -147,7 +160,9 @@ impl Store {
         let left = all.into_iter().filter_map(known).collect();
         let queue = Arc::new(Queue::new(wake));
         let writes = queue.clone();
-        let run = move || writes.write_all(files, &location);
+        let keeper = Keeper::new(files, location, tom_host::clock::now());
+        let health = keeper.health();
+        let run = move || writes.write_all(keeper);
         let writer = std::thread::Builder::new()
             .name("tom-store".into())
             .spawn(run)
@@ -155,6 +170,7 @@ impl Store {
         let store = Self {
             queue,
             writer: Some(writer),
+            health,
             next,
             first,
             spooled,
@@ -209,13 +225,13 @@ impl Store {
         spooled.into_iter().filter(is_refused).count()
     }
 
-    /// Reads a record once all changes so far are flushed and durable.
+    /// Reads a record as all changes so far leave it, even if the disk refuses them.
     pub(crate) fn load(&self, key: StoreKey) {
-        self.queue.load(key.0);
+        self.queue.add(|batch| batch.loads.push(key.0));
     }
 
     /// The records that have been read since the last call.
-    pub(crate) fn take_loaded(&self) -> Vec<writer::Loaded> {
+    pub(crate) fn take_loaded(&self) -> Vec<keeper::Loaded> {
         self.queue.take_loaded()
     }
 
@@ -228,7 +244,7 @@ impl Store {
         bytes: impl Into<Vec<u8>>,
     ) {
         let kept = self.next_record(version, end, bytes.into());
-        self.queue.change(key, Some(kept));
+        self.queue.add(|batch| batch.put(key, kept, false));
     }
 
     /// Like [`write`](Self::write), for a record that nothing waits for. As a removal does, it waits briefly for
@@ -241,7 +257,7 @@ impl Store {
         bytes: &[u8],
     ) {
         let kept = self.next_record(version, end, bytes.into());
-        self.queue.put_lazily(key, kept);
+        self.queue.add(|batch| batch.put(key, kept, true));
     }
 
     fn next_record(&mut self, version: u32, end: Option<UnixTime>, bytes: Vec<u8>) -> Kept {
@@ -264,7 +280,8 @@ impl Store {
 
     /// Like [`forget`](Self::forget), but it may wait for a [`flush`](Self::flush).
     pub(crate) fn remove(&self, key: StoreKey) {
-        self.queue.change(key.0, None);
+        self.queue
+            .add(|batch| _ = batch.changes.insert(key.0, None));
     }
 
     /// Starts on what has gathered. Changes that come together then share a commit.
@@ -274,8 +291,31 @@ impl Store {
 
     /// Runs a callback once all changes so far are durable.
     pub fn then(&self, callback: impl FnOnce() + Send + 'static) {
-        self.queue.then(Box::new(callback));
+        self.queue.add(|batch| batch.then.push(Box::new(callback)));
         self.flush();
+    }
+
+    /// The program has confirmed these messages, so their removals so far need not wait for other changes.
+    pub(crate) fn note_taken(&self, ids: &[DeliveryId]) {
+        let ids = ids.iter().map(|id| id.to_bytes());
+        self.queue.add(|batch| batch.taken.extend(ids));
+    }
+
+    /// Like [`then`](Self::then), but on a full disk it waits only for those removals. It may wait for a
+    /// [`flush`](Self::flush).
+    pub(crate) fn then_taken(&self, callback: impl FnOnce() + Send + 'static) {
+        let callback = Box::new(callback);
+        self.queue.add(|batch| batch.then_taken.push(callback));
+    }
+
+    /// Why writes or reads fail at present.
+    pub(crate) fn error(&self) -> Option<String> {
+        lock(&self.health).error.clone()
+    }
+
+    /// The damage that was found since it was opened, and what that has cost.
+    pub(crate) fn damage(&self) -> Option<String> {
+        lock(&self.health).describe_damage()
     }
 
     /// The results of writes since the last call.

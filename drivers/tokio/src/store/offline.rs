@@ -10,8 +10,10 @@ use tom_engine::api::{Reply, Request, RequestError, reply, request};
 use tom_engine::{Output, Setup, StoreKey};
 use tom_host::{Identity, clock, seed};
 
+use super::damage::Damage;
 use super::decisions::{Records, read_exported};
 use super::files::{Files, Location};
+use super::repair::is_gone;
 use super::{Store, clock as store_clock, in_order};
 use crate::error::Error;
 use crate::media::Engine;
@@ -23,6 +25,9 @@ pub(crate) fn outbox(
     capacities: Capacities,
 ) -> Result<Vec<Waiting>, Error> {
     let is_mail = |key: StoreKey| key.0[0] == RecordKind::Outbox.code() || key.is_spooled();
+    if is_gone(path) {
+        tracing::warn!("the store {} {}", path.display(), Damage::Missing);
+    }
     let records = read(&Location::as_found(path, identity.address()))?;
     let mut engine = restore(records, identity, capacities, is_mail)?;
     Ok(Waiting::all(&mut engine))

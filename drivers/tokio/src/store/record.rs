@@ -27,6 +27,7 @@ pub(super) type Change = Option<Kept>;
 const FIELDS: usize = 4 + 3 * 8;
 /// A change begins with the key, and the length of the value that follows. A removal has none.
 const HEAD: usize = size_of::<Key>() + 4;
+pub(super) const REMOVAL_LEN: usize = HEAD;
 
 impl Kept {
     /// A record that never expires, and whose age and position mean nothing.

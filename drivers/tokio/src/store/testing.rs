@@ -83,6 +83,14 @@ impl Drop for Place {
     }
 }
 
+/// A file without the zeros at its end.
+pub(super) fn log_in(path: &Path) -> Vec<u8> {
+    let mut bytes = fs::read(path).unwrap();
+    let last = bytes.iter().rposition(|byte| *byte != 0);
+    bytes.truncate(last.map_or(0, |last| last + 1));
+    bytes
+}
+
 pub(super) fn owner() -> crate::Address {
     crate::Identity::from_seed([1; 32]).address()
 }

@@ -47,7 +47,6 @@ fn a_lazy_record_is_answered_in_its_turn_and_also_if_nothing_follows_it() {
     let persisted = |version| Answer::Persisted {
         key: session,
         version,
-        ok: true,
     };
     store.write_lazily(session.to_bytes(), 1, None, b"bytes");
     put(&mut store, session, 2);
@@ -112,11 +111,9 @@ fn a_record_is_called_durable_when_it_is_and_deeds_wait_for_it() {
     store.forget(inbox);
     store.forget(session);
     let told = [&[(outbox, 3)][..], &all].concat();
-    let told = told.into_iter().map(|(key, version)| Answer::Persisted {
-        key,
-        version,
-        ok: true,
-    });
+    let told = told
+        .into_iter()
+        .map(|(key, version)| Answer::Persisted { key, version });
     assert_eq!(answers(&store, &woken, 5), told.collect::<Vec<_>>());
     let (done, sure) = mpsc::channel();
     store.forget(outbox);

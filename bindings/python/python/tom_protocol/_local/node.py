@@ -136,6 +136,8 @@ class RunningNode(Backend):
             neighbours=[link["peer"] for link in status["links"]],
             inbox=status["waiting"],
             store=status["store"],
+            store_error=status.get("store_error"),
+            store_damage=status.get("store_damage"),
             role=status["role"],
             score=Score(
                 given=score["given_bytes"],

@@ -1,6 +1,5 @@
 //! Decisions for a backup, and from one. They travel as the changes of a log do.
 
-use std::fs;
 use std::io;
 use std::path::Path;
 
@@ -9,6 +8,7 @@ use tom_engine::StoreKey;
 use tom_engine::sorted::LargeMap;
 
 use super::super::damage::Damage;
+use super::super::disk;
 use super::super::keys::Keys;
 use super::super::log::Salvage;
 use super::super::log::head::{Condition, Head};
@@ -41,7 +41,7 @@ pub fn export_decisions(path: &Path, owner: &PublicKey) -> Result<Vec<u8>, Error
 
 fn peek_at_store(path: &Path, owner: &PublicKey) -> Result<Decisions, Error> {
     let failed = |error: io::Error| refusal::failed(path, &error);
-    let file = match fs::File::open(path) {
+    let file = match disk::open_to_read(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Decisions::default()),
         file => file.map_err(failed)?,
     };
@@ -58,9 +58,7 @@ fn peek_at_store(path: &Path, owner: &PublicKey) -> Result<Decisions, Error> {
     let cipher = Keys::peek(path, &head.key).map_err(failed)?;
     let cipher = cipher.ok_or_else(unreadable)?;
     let mut salvage = Salvage::read(file, head, cipher).map_err(failed)?;
-    let mut decisions = Decisions::read(&mut salvage.log).map_err(failed)?;
-    decisions.is_damaged |= salvage.lost_bytes > 0;
-    Ok(decisions)
+    Decisions::read(&mut salvage.log).map_err(failed)
 }
 
 pub(in crate::store) fn read_exported(mut bytes: &[u8]) -> Option<Records> {

@@ -19,7 +19,6 @@ use tom_engine::sorted::LargeMap;
 
 use super::log::Log;
 use super::record::{Kept, Key};
-use super::repair::INCOMPLETE;
 use super::upgrade;
 pub(super) use backup::read_exported;
 pub use backup::{export_decisions, import_decisions};
@@ -56,7 +55,7 @@ impl Decisions {
                 .records_of(StoreKey::is_decision)
                 .collect::<io::Result<_>>()?,
             generation: generation.map(u64::from_le_bytes),
-            is_damaged: log.has(&INCOMPLETE),
+            is_damaged: log.is_incomplete(),
         })
     }
 

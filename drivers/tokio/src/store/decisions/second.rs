@@ -4,7 +4,6 @@
 //! return it needs no key file and no lock, and a backup can read it while the node runs. In a locked folder the
 //! cipher is bound to that folder's secret.
 
-use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -90,7 +89,7 @@ impl SecondCopy {
     /// Reads what can be read, and changes nothing.
     pub(in crate::store) fn peek(&self) -> Result<Decisions, Error> {
         let failed = |error: io::Error| refusal::failed(&self.path, &error);
-        let file = match fs::File::open(&self.path) {
+        let file = match disk::open_to_read(&self.path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 return Ok(Decisions::default());
             }
@@ -113,7 +112,7 @@ impl SecondCopy {
         let salvage = Salvage::read(file, head.unwrap_or_default(), cipher);
         let mut salvage = salvage.map_err(failed)?;
         let mut decisions = Decisions::read(&mut salvage.log).map_err(failed)?;
-        decisions.is_damaged = head.is_none() || salvage.lost_bytes > 0;
+        decisions.is_damaged |= head.is_none();
         Ok(decisions)
     }
 
@@ -126,7 +125,7 @@ impl SecondCopy {
         self.log.as_ref()
     }
 
-    /// Commits the changes atomically. After an error the file has to be opened again.
+    /// Commits the changes atomically.
     pub(in crate::store) fn write(&mut self, changes: LargeMap<Key, Change>) -> io::Result<()> {
         if let Some(log) = &mut self.log {
             log.commit(&changes)?;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::*;
-use crate::store::testing::{Place, owner};
+use crate::store::testing::{Place, log_in, owner};
 
 const NOW: UnixTime = UnixTime::from_secs(2_000_000_000);
 
@@ -120,12 +120,27 @@ fn a_renewal_whose_rename_was_lost_after_the_old_key_was_erased_is_completed() {
     assert!(!file.copied);
 }
 
+// Covers: DRV-50
+#[test]
+fn a_store_that_is_deleted_while_in_use_comes_back_with_its_next_renewal() {
+    let place = Place::new("deleted-in-use");
+    let mut file = File::open_or_make(place.path(), &owner()).unwrap();
+    fs::remove_file(place.path()).unwrap();
+    file.write(&[([1; 17], Some(kept(0, b"one")))].into())
+        .unwrap();
+    file.renew(NOW).unwrap();
+    drop(file);
+    let mut file = File::open(place.path(), &owner()).unwrap();
+    assert_eq!(file.read().unwrap()[&[1; 17]], kept(0, b"one"));
+}
+
 /// Somebody has emptied the directory under a running node, and begun anew.
 #[test]
 fn a_file_that_took_the_place_of_the_store_stays() {
     let place = Place::new("replaced");
     let mut file = File::open_or_make(place.path(), &owner()).unwrap();
     fs::remove_file(place.path()).unwrap();
+    fs::remove_file(place.keys()).unwrap();
     assert!(file.renew(NOW).is_err() && !place.path().exists());
     fs::write(place.path(), "another one").unwrap();
     assert!(file.renew(NOW).is_err());
@@ -299,10 +314,9 @@ fn a_commit_appends_little_more_than_its_records() {
     let mut file = File::open_or_make(place.path(), &owner()).unwrap();
     let all = (0..200).map(|at| ([at; 17], Some(kept(0, &[at; 200]))));
     file.write(&all.collect()).unwrap();
-    let before = fs::read(place.path()).unwrap();
+    let before = log_in(place.path());
     assert!(before.len() < 200 * 256);
     file.write(&[([0; 17], None)].into()).unwrap();
-    let after = fs::read(place.path()).unwrap();
-    let end = after.iter().rposition(|byte| *byte != 0).unwrap();
-    assert!(after.starts_with(&before) && end < before.len() + 100);
+    let after = log_in(place.path());
+    assert!(after.starts_with(&before) && after.len() < before.len() + 100);
 }

@@ -8,7 +8,7 @@ use tom_engine::StoreKey;
 use tom_host::beside;
 
 use super::*;
-use crate::store::testing::{Place, owner};
+use crate::store::testing::{Place, log_in, owner};
 use crate::store::{Store, export_decisions, import_decisions};
 
 const BLOCK: Key = [0x90; 17];
@@ -80,13 +80,14 @@ enum Harm {
     Cut(usize),
 }
 
-/// Harms each byte of one file in each way, in a folder that is otherwise as it is now.
+/// Harms each byte of one file, up to its last zeros, in each way, in a folder that is otherwise as it is now.
 fn for_each_harm(place: &Place, suffix: &str, mut check: impl FnMut(Harm, usize)) {
     let all = ["", ".key", SECOND].map(|suffix| beside(place.path(), suffix));
     let all = all.map(|path| (fs::read(&path).ok(), path));
     let harmed = beside(place.path(), suffix);
     let good = fs::read(&harmed).unwrap();
-    for harm in (0..good.len()).flat_map(|at| [Harm::Flip(at), Harm::Cut(at)]) {
+    let len = log_in(&harmed).len();
+    for harm in (0..len).flat_map(|at| [Harm::Flip(at), Harm::Cut(at)]) {
         for (bytes, path) in &all {
             match bytes {
                 Some(bytes) => put_in_place(path, bytes),
@@ -99,7 +100,7 @@ fn for_each_harm(place: &Place, suffix: &str, mut check: impl FnMut(Harm, usize)
             Harm::Cut(at) => bad.truncate(at),
         }
         put_in_place(&harmed, &bad);
-        check(harm, good.len());
+        check(harm, len);
     }
 }
 
@@ -226,6 +227,35 @@ fn an_old_store_that_is_put_back_alone_undoes_no_decision() {
     let (all, damage) = start(&location);
     assert_eq!(decisions(&all), [BLOCK, REVOCATION]);
     assert_eq!(damage, [Damage::Outdated]);
+}
+
+// Covers: DRV-50
+#[test]
+fn a_deleted_store_is_reported_once_and_shuts_grants_if_their_second_copy_is_gone_too() {
+    for is_second_gone in [false, true] {
+        let place = Place::in_memory("deleted");
+        let location = location(&place, true);
+        with_history(&location).close();
+        fs::remove_file(place.path()).unwrap();
+        if is_second_gone {
+            fs::remove_file(beside(place.path(), SECOND)).unwrap();
+        }
+        let (all, damage) = start(&location);
+        if is_second_gone {
+            assert_eq!(damage, [Damage::Missing, Damage::Decisions]);
+            assert_eq!(decisions(&all), [DOUBT]);
+        } else {
+            assert_eq!(damage, [Damage::Missing]);
+            assert_eq!(decisions(&all), [BLOCK, REVOCATION]);
+        }
+    }
+}
+
+#[test]
+fn the_first_store_in_a_folder_with_decisions_is_no_loss() {
+    let place = Place::in_memory("first-store");
+    with_history(&location(&place, false)).close();
+    assert_eq!(start(&location(&place, true)).1, []);
 }
 
 #[test]

@@ -7,11 +7,14 @@
 //! ```
 
 use std::fs;
-use std::io::{self, Read, Seek, SeekFrom};
+use std::io;
 
 use super::super::cipher::{Cipher, OVERHEAD};
+use super::super::disk;
 
 const HEAD: usize = 12;
+/// What a block adds to its changes.
+pub(super) const FRAMING: usize = HEAD + OVERHEAD;
 /// A block ends once it has this many bytes. Reading one record takes its whole block.
 pub(super) const FULL: usize = 8 << 10;
 /// The offsets that one read covers in a search for a block.
@@ -25,8 +28,21 @@ pub(super) struct Block {
     pub(super) changes: Vec<u8>,
 }
 
+/// The most bytes that a commit with so many bytes of changes takes.
+pub(super) const fn sealed_len(changes: u64) -> u64 {
+    changes + (changes / FULL as u64 + 1) * FRAMING as u64
+}
+
 fn associated(at: u64, head: &[u8]) -> Vec<u8> {
     [&at.to_le_bytes(), head].concat()
+}
+
+/// Most of a search passes over the zeros that follow a log. Enough stay for a number that begins before them.
+fn drop_last_zeros(bytes: &mut Vec<u8>) {
+    const ZEROS: [u8; 256] = [0; 256];
+    while bytes.ends_with(&ZEROS) {
+        bytes.truncate(bytes.len() - (ZEROS.len() - 8));
+    }
 }
 
 impl Block {
@@ -42,7 +58,7 @@ impl Block {
 
     /// Where the next block begins.
     pub(super) fn end(&self) -> u64 {
-        self.at + (HEAD + OVERHEAD + self.changes.len()) as u64
+        self.at + (FRAMING + self.changes.len()) as u64
     }
 
     /// Appends its bytes to `out`, and becomes the empty block that follows.
@@ -62,24 +78,24 @@ impl Block {
 
     /// `None`: no valid block begins here.
     pub(super) fn read(
-        mut file: &fs::File,
+        file: &fs::File,
         cipher: &Cipher,
         at: u64,
         file_len: u64,
     ) -> io::Result<Option<Self>> {
-        let Some(room) = file_len.checked_sub(at + (HEAD + OVERHEAD) as u64) else {
+        let Some(room) = file_len.checked_sub(at + FRAMING as u64) else {
             return Ok(None);
         };
         let mut head = [0; HEAD];
-        file.seek(SeekFrom::Start(at))?;
-        file.read_exact(&mut head)?;
+        // In a file that was cut meanwhile, the zeros that are left fail the authentication.
+        disk::read_at(file, at, &mut head)?;
         let [commit @ .., a, b, c, d] = head;
         let (commit, len) = (u64::from_le_bytes(commit), u32::from_le_bytes([a, b, c, d]));
         if commit > at || u64::from(len / 2) > room {
             return Ok(None);
         }
         let mut sealed = vec![0; OVERHEAD + len as usize / 2];
-        file.read_exact(&mut sealed)?;
+        disk::read_at(file, at + HEAD as u64, &mut sealed)?;
         let changes = cipher.open(&associated(at, &head), &sealed);
         Ok(changes.map(|changes| Self {
             at,
@@ -91,7 +107,7 @@ impl Block {
 
     /// The first valid block that begins at `from` or later.
     pub(super) fn first_from(
-        mut file: &fs::File,
+        file: &fs::File,
         cipher: &Cipher,
         from: u64,
         file_len: u64,
@@ -101,9 +117,10 @@ impl Block {
         }
         let mut start = from + 1;
         while start < file_len {
-            let mut bytes = Vec::new();
-            file.seek(SeekFrom::Start(start))?;
-            file.take(SEARCHED + 7).read_to_end(&mut bytes)?;
+            let mut bytes = vec![0; SEARCHED as usize + 7];
+            let len = disk::read_at(file, start, &mut bytes)?;
+            bytes.truncate(len);
+            drop_last_zeros(&mut bytes);
             for (at, number) in (start..).zip(bytes.array_windows()) {
                 // Ciphertext and zeros hardly ever pass for the beginning of a commit.
                 if (1..=at).contains(&u64::from_le_bytes(*number))

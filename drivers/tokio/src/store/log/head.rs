@@ -1,7 +1,7 @@
 //! The first bytes of the log. They lie in one sector. If a power cut tears even that, `repair` does without them.
 
 use std::fs;
-use std::io::{self, Read, Seek};
+use std::io;
 
 use tom_core::crypto::{Suite, Tom1};
 use tom_core::identity::PublicKey;
@@ -42,10 +42,10 @@ pub(in crate::store) enum Condition {
     Unknown,
 }
 
-fn first_bytes(mut file: &fs::File) -> io::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    file.rewind()?;
-    file.take(LEN as u64).read_to_end(&mut bytes)?;
+fn first_bytes(file: &fs::File) -> io::Result<Vec<u8>> {
+    let mut bytes = vec![0; LEN];
+    let len = disk::read_at(file, 0, &mut bytes)?;
+    bytes.truncate(len);
     Ok(bytes)
 }
 
@@ -106,8 +106,8 @@ impl Head {
         bytes
     }
 
+    /// It is durable with the next sync.
     pub(super) fn write(self, file: &fs::File) -> io::Result<()> {
-        disk::write_at(file, 0, &self.to_bytes())?;
-        disk::sync(file)
+        disk::write_at(file, 0, &self.to_bytes())
     }
 }

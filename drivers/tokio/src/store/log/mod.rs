@@ -5,8 +5,10 @@
 
 mod block;
 pub(super) mod head;
+mod room;
 mod salvage;
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
@@ -16,15 +18,18 @@ use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
 use tom_engine::StoreKey;
 use tom_engine::sorted::LargeMap;
-use tom_host::{beside, new_private};
+use tom_host::beside;
 
 use super::cipher::Cipher;
 use super::disk;
+use super::health::explain;
 use super::original::{Mark, mark_of};
-use super::record::{Change, Kept, Key, read_change, write_change};
-use super::refusal::damage;
+use super::record::{Change, Kept, Key, REMOVAL_LEN, read_change, write_change};
+use super::refusal::{damage, is_damage};
+use super::repair::INCOMPLETE;
 use block::Block;
 use head::{Head, VERSION};
+use room::Usage;
 pub(super) use salvage::Salvage;
 
 /// How many removed bytes may gather beyond the size of the records themselves.
@@ -33,9 +38,8 @@ const SLACK: u64 = if crate::flavour::ROUTER {
 } else {
     32 << 20
 };
-/// The most zeros that are written ahead of the log. The flash of a router gains nothing from them.
-const AHEAD: u64 = if crate::flavour::ROUTER { 0 } else { 256 << 10 };
-const PAGE: u64 = 4 << 10;
+/// The most bytes that a busy log appends before its head is told.
+const UNMARKED: u64 = 256 << 10;
 /// The most bytes that wait in memory to be written.
 const BUFFER: usize = 64 << 10;
 
@@ -73,24 +77,37 @@ impl Position {
             size,
         }
     }
+
+    fn size(self) -> u64 {
+        self.size.into()
+    }
 }
 
-/// An open log. After a failed commit it has to be opened again.
+/// An open log. A commit that fails changes no record. It then has to be opened again for the next, unless
+/// [the disk is full](disk::is_full).
 pub(super) struct Log {
     file: fs::File,
+    /// `file` is a stand-in, which must not pass for a damaged log.
+    is_detached: bool,
     pub(super) head: Head,
     cipher: Cipher,
     index: BTreeMap<IndexKey, Position>,
     /// The block that was read or written last. A session's record is replaced with each message.
     cached: Option<Block>,
     len: u64,
+    opened_len: u64,
     /// Where the zeros that follow the log end.
     zeroed: u64,
-    /// The bytes of the records in the index.
-    live: u64,
+    usage: Usage,
     /// The free bytes on its disk after the last commit.
     free: u64,
     holds_removed: bool,
+    /// A block cannot be read.
+    is_damaged: bool,
+    /// The number of records that damage has cost since the last report, if it has found any damage.
+    losses: Option<u64>,
+    /// It has taken the place of a damaged log since it was opened.
+    pub(super) was_repaired: bool,
     /// No record expires before this, in seconds since 1970.
     first_end: u64,
 }
@@ -100,6 +117,16 @@ struct Commit {
     block: Block,
     /// The sealed blocks before it that are not in the file yet.
     unwritten: Vec<u8>,
+    /// They enter the index once the commit is durable.
+    entries: Vec<Entry>,
+}
+
+/// A change that a commit has to write.
+struct Step<'a> {
+    key: &'a Key,
+    change: &'a Change,
+    /// Where the earlier version of a record lies that is written again.
+    replaced: Option<Position>,
 }
 
 /// Where the file is written that is to replace the one at `path`.
@@ -108,8 +135,8 @@ pub(super) fn aside(path: &Path) -> PathBuf {
 }
 
 fn put_in_place(path: &Path) -> io::Result<()> {
-    fs::rename(aside(path), path).inspect_err(|_| {
-        let _ = fs::remove_file(aside(path));
+    disk::rename(&aside(path), path).inspect_err(|_| {
+        let _ = disk::remove(&aside(path));
     })
 }
 
@@ -136,15 +163,20 @@ impl Log {
     fn empty(file: fs::File, head: Head, cipher: Cipher) -> Self {
         Self {
             file,
+            is_detached: false,
             head,
             cipher,
             index: BTreeMap::new(),
             cached: None,
             len: head::LEN as u64,
-            zeroed: 0,
-            live: 0,
+            opened_len: head::LEN as u64,
+            zeroed: head::LEN as u64,
+            usage: Usage::default(),
             free: u64::MAX,
             holds_removed: false,
+            is_damaged: false,
+            losses: None,
+            was_repaired: false,
             first_end: u64::MAX,
         }
     }
@@ -161,7 +193,7 @@ impl Log {
         Ok(new)
     }
 
-    /// The same with those of its own records that are kept. After an error the file is unchanged.
+    /// The same with those of its own records that are kept and intact. After an error the file is unchanged.
     pub(super) fn renew(
         &mut self,
         path: &Path,
@@ -169,16 +201,37 @@ impl Log {
         cipher: Cipher,
         is_kept: impl Fn(&Kept) -> bool,
     ) -> io::Result<()> {
-        let mut all = self.records().filter(|record| match record {
+        // One that a killed process has left takes room.
+        let _usually_absent = disk::remove(&aside(path));
+        self.measure_free();
+        if !self.has_room_to_renew() {
+            return Err(room::no_room());
+        }
+        let (was_damaged, lost) = (self.is_damaged, Cell::new(0));
+        let intact = self.records().filter(|record| match record {
             Ok((_, kept)) => is_kept(kept),
+            Err(error) if is_damage(error) => {
+                lost.set(lost.get() + 1);
+                false
+            }
             Err(_) => true,
         });
-        let new = Self::make_aside(path, owner, cipher, &mut all)?;
+        let is_damaged = || was_damaged || lost.get() > 0;
+        let mark = || is_damaged().then(|| Ok((INCOMPLETE, Kept::lasting(Vec::new()))));
+        let mut all = intact.chain(std::iter::once_with(mark).flatten());
+        let mut new = Self::make_aside(path, owner, cipher, &mut all)?;
         drop(all);
+        new.was_repaired = self.was_repaired || is_damaged();
+        new.losses = match lost.get() {
+            0 => self.losses,
+            lost => Some(self.losses.unwrap_or(0) + lost),
+        };
         // On Windows, some file systems cannot replace an open file. The stand-in takes no writes.
-        self.file = fs::File::open(aside(path))?;
+        self.file = disk::open_to_read(&aside(path))?;
+        self.is_detached = true;
         if let Err(error) = put_in_place(path) {
             self.file = disk::open(path)?;
+            self.is_detached = false;
             return Err(error);
         }
         *self = new;
@@ -193,9 +246,9 @@ impl Log {
     ) -> io::Result<Self> {
         let aside = aside(path);
         // Left behind by a process that was killed. Nobody else makes one: the keys are locked.
-        let _ = fs::remove_file(&aside);
+        let _ = disk::remove(&aside);
         Self::make(&aside, owner, cipher, all).inspect_err(|_| {
-            let _ = fs::remove_file(&aside);
+            let _ = disk::remove(&aside);
         })
     }
 
@@ -205,7 +258,7 @@ impl Log {
         cipher: Cipher,
         all: &mut dyn Iterator<Item = io::Result<(Key, Kept)>>,
     ) -> io::Result<Self> {
-        new_private(path)?;
+        let file = disk::create(path)?;
         let head = Head {
             version: VERSION,
             owner: *owner.as_bytes(),
@@ -213,21 +266,27 @@ impl Log {
             file: mark_of(path)?,
             whole: 0,
         };
-        let mut log = Self::empty(disk::open(path)?, head, cipher);
+        let mut log = Self::empty(file, head, cipher);
         let mut commit = log.begin();
         for record in all {
             let (key, kept) = record?;
             log.append(&mut commit, key, Some(&kept))?;
         }
-        log.finish(commit)?;
-        log.head.whole = log.len;
-        log.head.write(&log.file)?;
+        for (key, new) in std::mem::take(&mut commit.entries) {
+            log.note(key, new);
+        }
+        log.finish(commit, log.usage.reserve())?;
+        log.opened_len = log.len;
+        log.write_head(Head {
+            whole: log.len,
+            ..log.head
+        })?;
         Ok(log)
     }
 
-    /// Verifies every block, and cuts off a commit that was interrupted.
+    /// Verifies every block, and drops a commit that was interrupted.
     pub(super) fn open(file: fs::File, head: Head, cipher: Cipher) -> io::Result<Self> {
-        let (file_len, mut log) = (file.metadata()?.len(), Self::empty(file, head, cipher));
+        let (file_len, mut log) = (disk::len(&file)?, Self::empty(file, head, cipher));
         let (mut at, mut pending) = (log.len, Vec::new());
         while let Some(block) = Block::read(&log.file, &log.cipher, at, file_len)?
             .filter(|block| block.commit == log.len)
@@ -244,13 +303,15 @@ impl Log {
         {
             return Err(damaged(&format!("what follows byte {}", log.len)));
         }
-        if file_len > log.len {
-            log.file.set_len(log.len)?;
-            log.holds_removed = true;
-        }
-        // A killed process may have left its last commit in the system's cache alone.
-        disk::sync(&log.file)?;
+        log.prepare_to_append()?;
         Ok(log)
+    }
+
+    /// Also syncs: a killed process may have left its last commit in the system's cache alone.
+    fn prepare_to_append(&mut self) -> io::Result<()> {
+        self.opened_len = self.len;
+        self.zeroed = disk::len(&self.file)?;
+        self.wipe_tail()
     }
 
     /// Enters a record's new position and expiry, or its removal.
@@ -258,12 +319,12 @@ impl Log {
         let old = match new {
             Some((position, end)) => {
                 self.first_end = self.first_end.min(end);
-                self.live += u64::from(position.size);
                 self.index.insert(index_key(&key), position)
             }
             None => self.index.remove(&index_key(&key)),
         };
-        self.live -= old.map_or(0, |old| old.size.into());
+        let new_size = new.map(|(position, _)| position.size());
+        self.usage.change(&key, old.map(Position::size), new_size);
         self.holds_removed |= old.is_some();
     }
 
@@ -271,11 +332,16 @@ impl Log {
         Commit {
             block: Block::first(self.len),
             unwritten: Vec::new(),
+            entries: Vec::new(),
         }
     }
 
-    fn append(&mut self, commit: &mut Commit, key: Key, change: Option<&Kept>) -> io::Result<()> {
-        let Commit { block, unwritten } = commit;
+    fn append(&self, commit: &mut Commit, key: Key, change: Option<&Kept>) -> io::Result<()> {
+        let Commit {
+            block,
+            unwritten,
+            entries,
+        } = commit;
         if block.changes.len() >= block::FULL {
             block.seal(&self.cipher, unwritten)?;
             if unwritten.len() >= BUFFER {
@@ -283,26 +349,19 @@ impl Log {
                 unwritten.clear();
             }
         }
-        self.note(
-            key,
-            change.map(|kept| {
-                (
-                    Position::new(block, block.changes.len(), kept),
-                    kept.end_secs(),
-                )
-            }),
-        );
+        let position = |kept| Position::new(block, block.changes.len(), kept);
+        entries.push((key, change.map(|kept| (position(kept), kept.end_secs()))));
         write_change(&key, change, &mut block.changes);
         Ok(())
     }
 
-    fn finish(
-        &mut self,
-        Commit {
+    /// Makes the commit durable, with at least `reserve` zeros after it.
+    fn finish(&mut self, commit: Commit, reserve: u64) -> io::Result<()> {
+        let Commit {
             mut block,
             mut unwritten,
-        }: Commit,
-    ) -> io::Result<()> {
+            entries,
+        } = commit;
         if block.changes.is_empty() {
             return Ok(());
         }
@@ -310,73 +369,83 @@ impl Log {
         let last = block.clone();
         block.seal(&self.cipher, &mut unwritten)?;
         disk::write_at(&self.file, block.at - unwritten.len() as u64, &unwritten)?;
-        self.zero_ahead(block.at)?;
+        let zeroed = self.zero_after(block.at, reserve)?;
         disk::sync(&self.file)?;
         self.len = block.at;
+        self.zeroed = zeroed;
         self.cached = Some(last);
-        Ok(())
-    }
-
-    /// A sync costs less than half if the file need not grow. The zeros are in proportion to what was appended since the
-    /// log was opened, so that a quiet node writes none.
-    fn zero_ahead(&mut self, end: u64) -> io::Result<()> {
-        let ahead = ((self.len - self.head.whole) / 2)
-            .min(AHEAD)
-            .min(self.free / 16);
-        if end > self.zeroed && ahead >= PAGE {
-            self.zeroed = end;
-            // Page by page, or the system would treat them as one large page, which each commit makes dirty.
-            while self.zeroed < end + ahead {
-                let len = PAGE - self.zeroed % PAGE;
-                disk::write_at(&self.file, self.zeroed, &[0; PAGE as usize][..len as usize])?;
-                self.zeroed += len;
-            }
+        for (key, new) in entries {
+            self.note(key, new);
         }
         Ok(())
     }
 
     /// Makes the changes durable, all or none.
     pub(super) fn commit(&mut self, changes: &LargeMap<Key, Change>) -> io::Result<()> {
-        let committed = self.try_commit(changes);
-        if committed.is_err() {
-            // After a failed sync, the system may show bytes that the disk does not have.
-            let _open_tries_again = self.file.set_len(self.len);
-        }
-        committed
-    }
-
-    fn try_commit(&mut self, changes: &LargeMap<Key, Change>) -> io::Result<()> {
-        let (live, start, mut commit) = (self.live, self.len, self.begin());
-        let free = disk::free(&self.file).unwrap_or(u64::MAX);
-        // In the order of the file, so that each block is read once.
-        let mut replacing = Vec::new();
+        let mut steps = Vec::with_capacity(changes.len());
+        let (mut bytes, mut after) = (0, self.usage);
         for (key, change) in changes {
-            match (change, self.index.get(&index_key(key)).copied()) {
-                (None, None) => {}
-                (Some(kept), Some(old)) => replacing.push((old, kept)),
-                _ => self.append(&mut commit, *key, change.as_ref())?,
+            let old = self.index.get(&index_key(key)).copied();
+            let size = change.as_ref().map(|kept| kept.size() as u64);
+            if old.is_some() || size.is_some() {
+                bytes += size.unwrap_or(REMOVAL_LEN as u64);
+                after.change(key, old.map(Position::size), size);
+                let replaced = old.filter(|_| change.is_some());
+                steps.push(Step {
+                    key,
+                    change,
+                    replaced,
+                });
             }
         }
-        replacing.sort_unstable_by_key(|(old, _)| *old);
-        for (old, kept) in replacing {
-            let (key, old) = self.read(old)?;
-            let later = Kept {
+        if steps.is_empty() {
+            return Ok(());
+        }
+        let reserve = self.check_room(bytes, after)?;
+        // In the order of the file, so that each block is read once.
+        steps.sort_by_key(|step| step.replaced);
+        let written = self.write(&steps, reserve);
+        written.map_err(|error| self.take_back(error))
+    }
+
+    fn write(&mut self, steps: &[Step<'_>], reserve: u64) -> io::Result<()> {
+        let mut commit = self.begin();
+        for step in steps {
+            let old = step
+                .replaced
+                .map_or(Ok(None), |at| self.read_if_intact(at))?;
+            let later = step.change.as_ref().zip(old).map(|(kept, old)| Kept {
                 place: old.place,
-                since: kept.since_after(&key, &old),
+                since: kept.since_after(step.key, &old),
                 ..kept.clone()
-            };
-            self.append(&mut commit, key, Some(&later))?;
+            });
+            self.append(
+                &mut commit,
+                *step.key,
+                later.as_ref().or(step.change.as_ref()),
+            )?;
         }
-        self.free = free.saturating_sub(commit.block.end() - start);
-        // Only a renewal frees space, and it needs some. So the store must not fill the disk.
-        if self.live > live && self.free < self.live + self.live / 2 {
-            let why = "the disk is too full: the store leaves room to write its records anew";
-            return Err(io::Error::new(io::ErrorKind::StorageFull, why));
+        self.finish(commit, reserve)
+    }
+
+    /// Erases a commit that has failed, and returns the error to report. After a failed sync, the system may show bytes
+    /// that the disk does not have.
+    fn take_back(&mut self, error: io::Error) -> io::Error {
+        let erased = disk::set_len(&self.file, self.zeroed).and_then(|()| self.wipe_tail());
+        if erased.is_ok() {
+            return error;
         }
-        self.finish(commit)
+        let _open_tries_again = disk::set_len(&self.file, self.len);
+        if disk::is_full(&error) {
+            return io::Error::other(explain(&error));
+        }
+        error
     }
 
     fn read(&mut self, at: Position) -> io::Result<(Key, Kept)> {
+        if self.is_detached {
+            return Err(io::Error::other("its file could not be opened again"));
+        }
         if self
             .cached
             .as_ref()
@@ -397,6 +466,42 @@ impl Log {
     pub(super) fn get(&mut self, key: &Key) -> io::Result<Option<Kept>> {
         let position = self.index.get(&index_key(key)).copied();
         position.map(|at| Ok(self.read(at)?.1)).transpose()
+    }
+
+    /// Like [`get`](Self::get), but a damaged record is given up and counted.
+    pub(super) fn get_if_intact(&mut self, key: &Key) -> io::Result<Option<Kept>> {
+        let Some(at) = self.index.get(&index_key(key)).copied() else {
+            return Ok(None);
+        };
+        let record = self.read_if_intact(at)?;
+        if record.is_none() {
+            self.note(*key, None);
+            *self.losses.get_or_insert(0) += 1;
+        }
+        Ok(record)
+    }
+
+    fn read_if_intact(&mut self, at: Position) -> io::Result<Option<Kept>> {
+        match self.read(at) {
+            Ok((_, kept)) => Ok(Some(kept)),
+            Err(error) if is_damage(&error) => {
+                self.is_damaged = true;
+                self.holds_removed = true;
+                self.losses.get_or_insert(0);
+                Ok(None)
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The number of lost records, if damage was found since the last call.
+    pub(super) const fn take_losses(&mut self) -> Option<u64> {
+        self.losses.take()
+    }
+
+    /// Whether records may be missing.
+    pub(super) fn is_incomplete(&self) -> bool {
+        self.is_damaged || self.has(&INCOMPLETE)
     }
 
     pub(super) fn has(&self, key: &Key) -> bool {
@@ -429,22 +534,43 @@ impl Log {
 
     /// Stores the file's mark, and that the log is whole up to its present end.
     pub(super) fn update_head(&mut self, file: Mark) -> io::Result<()> {
-        if (self.head.file, self.head.whole) == (file, self.len) {
+        // A log that was cut stays known as that.
+        let whole = self.head.whole.max(self.len);
+        if (self.head.file, self.head.whole) == (file, whole) {
             return Ok(());
         }
-        self.file.set_len(self.len)?;
-        self.zeroed = 0;
         self.write_head(Head {
             file,
-            whole: self.len,
+            whole,
             ..self.head
         })
     }
 
     pub(super) fn write_head(&mut self, head: Head) -> io::Result<()> {
         head.write(&self.file)?;
+        disk::sync(&self.file)?;
         self.head = head;
         Ok(())
+    }
+
+    /// Stores where the log ends, so that a cut does not pass for an interrupted commit. It needs no sync of its own,
+    /// since an older head is true as well.
+    pub(super) fn mark_end(&mut self) -> io::Result<()> {
+        if self.len <= self.head.whole {
+            return Ok(());
+        }
+        let head = Head {
+            whole: self.len,
+            ..self.head
+        };
+        head.write(&self.file)?;
+        self.head = head;
+        Ok(())
+    }
+
+    /// Whether [`mark_end`](Self::mark_end) should not wait for a pause.
+    pub(super) fn has_much_unmarked(&self) -> bool {
+        self.len.saturating_sub(self.head.whole) > (self.len / 8).min(UNMARKED)
     }
 
     pub(super) const fn holds_removed(&self) -> bool {
@@ -461,11 +587,14 @@ impl Log {
             .saturating_sub(now.as_secs())
     }
 
-    /// Whether removed data takes so much room that a renewal should not wait.
-    pub(super) fn is_bloated(&self) -> bool {
-        let removed = self.len - self.live;
-        self.holds_removed
-            && self.live < self.free
-            && removed > (self.live + SLACK).min(self.free / 4)
+    const fn has_room_to_renew(&self) -> bool {
+        self.usage.renewed_len() < self.free
+    }
+
+    /// Whether a renewal should not wait, because of damage or of the room that removed data takes.
+    pub(super) fn is_renewal_urgent(&self) -> bool {
+        let live = self.usage.bytes;
+        let is_bloated = self.holds_removed && self.len - live > (live + SLACK).min(self.free / 4);
+        (is_bloated || self.is_damaged) && self.has_room_to_renew()
     }
 }

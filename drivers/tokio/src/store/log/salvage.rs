@@ -4,14 +4,18 @@
 use std::fs;
 use std::io;
 
+use tom_core::identity::PublicKey;
+
 use super::super::cipher::Cipher;
+use super::super::disk;
+use super::super::original::Mark;
 use super::block::Block;
-use super::head::{self, Head};
+use super::head::{self, Head, VERSION};
 use super::{Log, entries};
 
 /// The whole blocks of a log.
 pub(in crate::store) struct Salvage {
-    /// It can only be read.
+    /// It can only be read, until it is [resumed](Self::resume).
     pub(in crate::store) log: Log,
     /// The bytes that are damaged or were cut off.
     pub(in crate::store) lost_bytes: u64,
@@ -20,7 +24,7 @@ pub(in crate::store) struct Salvage {
 impl Salvage {
     /// Changes nothing in the file, so a node may be appending to it.
     pub(in crate::store) fn read(file: fs::File, head: Head, cipher: Cipher) -> io::Result<Self> {
-        let file_len = file.metadata()?.len();
+        let file_len = disk::len(&file)?;
         let mut log = Log::empty(file, head, cipher);
         let mut lost_bytes = 0;
         while let Some(block) = Block::first_from(&log.file, &log.cipher, log.len, file_len)? {
@@ -31,7 +35,30 @@ impl Salvage {
             }
         }
         lost_bytes += head.whole.saturating_sub(log.len);
+        log.is_damaged = lost_bytes > 0;
         Ok(Self { log, lost_bytes })
+    }
+
+    /// Writes a head in the place of one that was unreadable.
+    pub(in crate::store) fn restore_head(
+        &mut self,
+        owner: &PublicKey,
+        file: Mark,
+    ) -> io::Result<()> {
+        self.log.write_head(Head {
+            version: VERSION,
+            owner: *owner.as_bytes(),
+            key: self.log.cipher.id,
+            file,
+            whole: self.log.len,
+        })
+    }
+
+    /// Goes on in the damaged file, which has to be open for writing. Its next renewal repairs it.
+    pub(in crate::store) fn resume(mut self) -> io::Result<Log> {
+        self.log.holds_removed = true;
+        self.log.prepare_to_append()?;
+        Ok(self.log)
     }
 
     pub(in crate::store) const fn has_a_block(&self) -> bool {

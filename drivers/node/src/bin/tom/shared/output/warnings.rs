@@ -54,7 +54,14 @@ pub(crate) fn obstacle(message: &reply::Unsettled) -> Option<String> {
 pub(crate) fn lines(status: &Status) -> Vec<String> {
     let mut lines = Vec::new();
     if status.store_fails() {
-        lines.push("store      takes nothing, so messages wait: is its disk full?".into());
+        let why = status.driver.store_error.as_deref();
+        let why = why.unwrap_or("is its disk full, or very slow?");
+        lines.push(format!(
+            "store      takes nothing new, so messages wait: {why}"
+        ));
+    }
+    if let Some(damage) = &status.driver.store_damage {
+        lines.push(format!("store      {damage}"));
     }
     if status.twin.is_some() {
         lines.push(
