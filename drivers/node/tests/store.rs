@@ -273,7 +273,7 @@ fn read_numbers(dir: &Dir, count: usize) -> Vec<usize> {
     out.lines().map(number).collect()
 }
 
-// Covers: DRV-50
+// Covers: DRV-51
 #[tokio::test(flavor = "multi_thread")]
 async fn proven_mail_is_read_once_on_a_wholly_full_disk_also_across_a_kill() {
     let Some(disk) = Disk::new("read-full") else {
@@ -298,7 +298,7 @@ async fn proven_mail_is_read_once_on_a_wholly_full_disk_also_across_a_kill() {
     assert_eq!(numbers, Vec::from_iter(0..600));
 }
 
-// Covers: DRV-50
+// Covers: DRV-51
 #[test]
 fn the_status_reports_a_store_that_was_deleted() {
     let dir = Dir::new("deleted");

@@ -138,7 +138,7 @@ impl Pump {
         self.unsynced_confirmations.run(self.now);
     }
 
-    /// Lets the store remove confirmed messages even while it refuses other changes. Spec DRV-50.
+    /// Lets the store remove confirmed messages even while it refuses other changes. Spec DRV-51.
     pub(super) fn note_taken(&self, ids: &[DeliveryId]) {
         if let Some(store) = self.store.as_ref().filter(|_| self.stores_messages()) {
             store.note_taken(ids);

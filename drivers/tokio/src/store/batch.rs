@@ -117,7 +117,7 @@ impl Batch {
     }
 
     /// Takes all changes but the node's new messages, which are not accepted yet. Earlier messages need these changes
-    /// to leave. `None`: a post or a transfer has changed, which may count on a new message. Spec DRV-50.
+    /// to leave. `None`: a post or a transfer has changed, which may count on a new message. Spec DRV-51.
     pub(super) fn take_all_but_new_messages(
         &mut self,
         is_stored: impl Fn(&Key) -> bool,
@@ -137,7 +137,7 @@ impl Batch {
         Some(self.changes.extract_if(.., is_other).collect())
     }
 
-    /// The removals of the messages that the program has confirmed. They depend on no other change. Spec DRV-50.
+    /// The removals of the messages that the program has confirmed. They depend on no other change. Spec DRV-51.
     pub(super) fn removals_of_taken(&self) -> Changes {
         let keys = self.taken.iter().flat_map(|id| Mail::Received.keys(id));
         let removed = keys.filter(|key| self.changes.get(key).is_some_and(Option::is_none));

@@ -1,4 +1,4 @@
-//! What is wrong with an open store, for the log and the node's status. Spec DRV-50.
+//! What is wrong with an open store, for the log and the node's status. Spec DRV-51.
 
 use std::io;
 use std::path::Path;

@@ -1,7 +1,7 @@
 //! Does the store's work: commits, reads, repairs and renewals. It has no thread, and is told the time.
 //!
 //! Changes that fail wait here, and are answered once they are durable. Meanwhile it reads what is asked for, and
-//! writes what may go first. Spec DRV-50.
+//! writes what may go first. Spec DRV-51.
 
 use std::io;
 use std::sync::{Arc, Mutex};

@@ -1,4 +1,4 @@
-//! Tells a file from its copies. Neither its creation time nor its inode changes when it is renamed. Spec DRV-50.
+//! Tells a file from its copies. Neither its creation time nor its inode changes when it is renamed. Spec DRV-51.
 
 use std::fs::{self, Metadata};
 use std::io;
@@ -99,7 +99,7 @@ mod tests {
         assert!(is_same_file(mark(TIME, 8), mark(TIME, 0)));
     }
 
-    // Covers: DRV-50
+    // Covers: DRV-51
     #[test]
     fn a_restored_file_is_another_even_with_its_old_creation_time() {
         assert!(!is_same_file(mark(TIME, 8), mark(TIME, 7)));

@@ -1,4 +1,4 @@
-//! Replaces a damaged store with one that has all that can still be read. Spec DRV-37, DRV-50.
+//! Replaces a damaged store with one that has all that can still be read. Spec DRV-37, DRV-51.
 
 use std::fs;
 use std::io;

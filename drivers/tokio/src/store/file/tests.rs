@@ -120,7 +120,7 @@ fn a_renewal_whose_rename_was_lost_after_the_old_key_was_erased_is_completed() {
     assert!(!file.copied);
 }
 
-// Covers: DRV-50
+// Covers: DRV-51
 #[test]
 fn a_store_that_is_deleted_while_in_use_comes_back_with_its_next_renewal() {
     let place = Place::new("deleted-in-use");

@@ -229,7 +229,7 @@ fn an_old_store_that_is_put_back_alone_undoes_no_decision() {
     assert_eq!(damage, [Damage::Outdated]);
 }
 
-// Covers: DRV-50
+// Covers: DRV-51
 #[test]
 fn a_deleted_store_is_reported_once_and_shuts_grants_if_their_second_copy_is_gone_too() {
     for is_second_gone in [false, true] {

@@ -1,5 +1,5 @@
 //! The room that a log keeps: zeros after its end for removing its messages, and free space for writing it anew.
-//! Spec DRV-50.
+//! Spec DRV-51.
 
 use std::io;
 

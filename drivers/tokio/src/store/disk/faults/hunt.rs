@@ -1,5 +1,5 @@
 //! Random histories of a store whose disk fills up, fails, flips bits and is cut.
-// Covers: DRV-50
+// Covers: DRV-51
 
 use std::collections::BTreeMap;
 

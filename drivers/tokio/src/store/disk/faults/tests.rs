@@ -1,5 +1,5 @@
 //! What the store does on a disk in trouble, one fault at a time.
-// Covers: DRV-50
+// Covers: DRV-51
 
 use tom_core::api::RecordKind;
 use tom_core::time::Span;
