@@ -9,4 +9,6 @@ if [ -n "$save" ]; then
     check "the flashes are written" bounded ./devices write "$data"
     finish
 fi
-check "the devices go on" bounded ./devices read "$data"
+action="read"
+if [ "$RELEASE" = 0.1 ]; then action="read-unbound"; fi
+check "the devices go on" bounded ./devices "$action" "$data"

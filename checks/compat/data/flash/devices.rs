@@ -1,4 +1,4 @@
-//! Two small devices on a cable, with their records on flash: `devices write|read FOLDER`.
+//! Two small devices on a cable, with their records on flash: `devices write|read|read-unbound FOLDER`.
 //! It exits with 0 only if all holds. The clock is simulated, so the flashes never get old.
 
 use std::ops::Range;
@@ -144,7 +144,8 @@ fn write(folder: &Path) {
     fs::write(folder.join("b.bin"), b.store.flash().memory()).unwrap();
 }
 
-fn read(folder: &Path) {
+/// Nothing is sent in a stored session that is not bound, so the next message opens another. Spec HRD-2.
+fn read(folder: &Path, is_bound: bool) {
     let mut a = Device::start(1, 60, fs::read(folder.join("a.bin")).unwrap());
     let mut b = Device::start(2, 60, fs::read(folder.join("b.bin")).unwrap());
     assert_eq!(a.received, ["not taken yet"]);
@@ -155,15 +156,16 @@ fn read(folder: &Path) {
     assert_eq!(a.received, ["not taken yet", "and on"]);
     assert_eq!(b.received, ["not delivered yet"]);
     assert_eq!((a.proofs, b.proofs), (1, 1));
-    assert!(a.is_last_in_session, "their session goes on");
-    assert_eq!(a.node.stats().seals_opened, 0);
+    assert_eq!(a.is_last_in_session, is_bound, "their session goes on");
+    assert_eq!(a.node.stats().seals_opened == 0, is_bound);
 }
 
 fn main() {
     let arguments: Vec<String> = env::args().skip(1).collect();
     match &arguments[..] {
         [action, folder] if action == "write" => write(Path::new(folder)),
-        [action, folder] if action == "read" => read(Path::new(folder)),
-        _ => panic!("usage: devices write|read FOLDER"),
+        [action, folder] if action == "read" => read(Path::new(folder), true),
+        [action, folder] if action == "read-unbound" => read(Path::new(folder), false),
+        _ => panic!("usage: devices write|read|read-unbound FOLDER"),
     }
 }
