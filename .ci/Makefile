@@ -13,7 +13,7 @@ cases_in = $(or $(patsubst ../%,%,$(wildcard ../checks/cases/$1[0-9]*.sh)),$(err
 CASE_FILES := $(foreach folder,scripts/ everyday/ ./ guards/ proxy/ presence/ simulator/,$(call cases_in,$(folder)))
 CASES := $(call each,cases,$(subst /./,/,$(CASE_FILES)))
 CONFORMANCE := $(call each,conformance,released python rust c go)
-HUNT := $(call each,hunt,1..29 30..49 50..70 1..20+--twins)
+HUNT := $(call each,hunt,1..30 1..20+--twins)
 WEB_IN_NODE := $(call each,web_smoke,node sdk local sends readers restart codes)
 WEB_IN_BROWSER := $(call each,web_smoke,demo packages)
 PORTS := $(call each,ports,rust c go skeletons)
@@ -36,7 +36,7 @@ ifeq ($(MAKECMDGOALS),merge)
   BUILDS := tools javascript_build c_build firmware_builds
   BACKGROUND := $(BUILDS) bare sim_smoke $(HUNT)
   # Longest first.
-  WAITING := matrix $(CONFORMANCE) $(COMPAT) compat+features wheel doors sensor bridge c javascript $(CASES) $(WEB_IN_NODE)
+  WAITING := matrix $(CONFORMANCE) $(COMPAT) wheel doors_smoke sensor bridge c javascript $(CASES) $(WEB_IN_NODE)
   WAITING += nat_smoke recording footprint api examples
 
   sim_smoke: build
@@ -45,7 +45,7 @@ ifeq ($(MAKECMDGOALS),merge)
 endif
 
 ifeq ($(MAKECMDGOALS),release)
-  MAIN := workflows $(PORTS) manual natlab carriers radio mcp groups files firmware archives devices
+  MAIN := workflows compat+features $(PORTS) manual natlab carriers radio mcp groups files firmware archives devices
   MAIN += programs crates dist routers
   BACKGROUND := engines sim mutants fuzz instructions coverage spin verifpal constant_time
   ALONE := nat_goals throughput load web
@@ -54,7 +54,7 @@ endif
 # Hosted CI gives each of these a machine of its own.
 WEEKLY := large soak cluster data_sets device_hunt mixed $(call each,ports,python python_tests released) all_mutants
 WEEKLY += advisories features workspace benches boards all_bare all_routers systems home_assistant readme
-WEEKLY += wheel_large links beside_tcp ignored timed
+WEEKLY += hunt+31..70 wheel_large links beside_tcp ignored timed
 
 ifeq ($(MAKECMDGOALS),weekly)
   ALONE := $(WEEKLY)
