@@ -414,7 +414,7 @@ impl Builder {
     /// # Errors
     /// The identity or the store cannot be used, or a node uses it.
     pub fn outbox(mut self) -> Result<Vec<Waiting>, Error> {
-        match self.store.take().filter(|path| path.exists()) {
+        match self.store.take().filter(|path| crate::store::exists(path)) {
             Some(path) => crate::store::outbox(&path, self.take_identity()?.0, self.capacities),
             None => Ok(Vec::new()),
         }

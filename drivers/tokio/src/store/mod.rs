@@ -66,7 +66,7 @@ use files::{Files, Location, PUT_BACK};
 use health::Health;
 use keeper::Keeper;
 pub use offline::sign_retirement;
-pub(crate) use offline::{answer, outbox};
+pub(crate) use offline::{answer, exists, outbox};
 pub use record::Kept;
 use record::Key;
 use writer::Queue;

@@ -19,15 +19,20 @@ use crate::error::Error;
 use crate::media::Engine;
 use crate::status::Waiting;
 
+/// Whether there is a store to read. The loss of one is logged.
+pub(crate) fn exists(path: &Path) -> bool {
+    if is_gone(path) {
+        tracing::warn!("the store {} {}", path.display(), Damage::Missing);
+    }
+    path.exists()
+}
+
 pub(crate) fn outbox(
     path: &Path,
     identity: Identity,
     capacities: Capacities,
 ) -> Result<Vec<Waiting>, Error> {
     let is_mail = |key: StoreKey| key.0[0] == RecordKind::Outbox.code() || key.is_spooled();
-    if is_gone(path) {
-        tracing::warn!("the store {} {}", path.display(), Damage::Missing);
-    }
     let records = read(&Location::as_found(path, identity.address()))?;
     let mut engine = restore(records, identity, capacities, is_mail)?;
     Ok(Waiting::all(&mut engine))

@@ -42,7 +42,7 @@ impl Hunt {
         Self {
             bench,
             random: Drbg::new(&Seed::new([seed; 32]), "store"),
-            may_harm: seed % 3 > 0,
+            may_harm: !seed.is_multiple_of(3),
             count: 0,
             written: BTreeMap::new(),
             was_harmed: false,
