@@ -22,8 +22,8 @@ def program(name: str) -> str:
 
 
 def checked(answer: Json) -> Json:
-    """Raises an error or a failed call. The code of a transfer is only its state."""
-    if isinstance(answer, dict) and answer.get("code") and "state" not in answer:
+    """Raises an error or a failed call. The code of a transfer or a post is only its state."""
+    if isinstance(answer, dict) and answer.get("code") and answer.keys().isdisjoint({"state", "proofs"}):
         raise Coded(answer)
     return answer
 
