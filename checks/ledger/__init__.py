@@ -1,0 +1,1 @@
+"""Compares what senders were told with what programs got. See README.md."""
