@@ -18,7 +18,7 @@ class Sender:
         self.node = node
         self._history = history
         self._connection: Connection | None = None
-        # The sends that have not had their last answer, by their tags.
+        # The sends that have no outcome yet, by their tags.
         self._open: dict[int, Message] = {}
         # What an earlier run of the node has accepted and not settled, oldest first.
         self._inherited: deque[Message] = deque()
@@ -75,10 +75,9 @@ class Sender:
             self._history.outcomes[self._inherited.popleft()] = path["state"] if path else None
 
     def _note(self, answer: Any) -> None:
-        message = self._open[answer["tag"]]
-        is_second = message in self._history.accepted
+        """A node that stops gives a send its last answer with any state, so only a final state closes it."""
+        message = self._history.written[answer["tag"]]
         self._history.accepted.setdefault(message, answer["id"])
         if answer["state"] in FINAL:
             self._history.outcomes[message] = answer["state"]
-        if is_second:
-            del self._open[answer["tag"]]
+            self._open.pop(answer["tag"], None)
