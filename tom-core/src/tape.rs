@@ -140,6 +140,9 @@ pub enum OwnedInput {
     /// [`Command::Dialling`].
     #[doc(hidden)]
     Dialling(Handle),
+    /// [`Command::ReportSkip`].
+    #[doc(hidden)]
+    ReportSkip(PublicKey, crate::api::SkipNotice),
 }
 
 impl OwnedInput {
@@ -167,6 +170,7 @@ impl OwnedInput {
             Input::Command(Command::Unprepare(peer)) => Self::Unprepare(*peer),
             Input::Command(Command::Distrust(peer)) => Self::Distrust(*peer),
             Input::Command(Command::Pause(peer, seconds)) => Self::Pause(*peer, *seconds),
+            Input::Command(Command::ReportSkip(peer, skip)) => Self::ReportSkip(*peer, *skip),
             Input::Command(Command::Deposit) => Self::Deposit,
             Input::Command(Command::Resume(served, met)) => Self::Resume(*served, met.to_vec()),
             Input::Command(Command::ExpectPauses(link)) => Self::ExpectPauses(*link),
@@ -305,6 +309,7 @@ impl OwnedInput {
             Self::Unprepare(peer) => Input::Command(Command::Unprepare(peer)),
             Self::Distrust(peer) => Input::Command(Command::Distrust(peer)),
             Self::Pause(peer, seconds) => Input::Command(Command::Pause(peer, seconds)),
+            Self::ReportSkip(peer, skip) => Input::Command(Command::ReportSkip(peer, skip)),
             Self::Deposit => Input::Command(Command::Deposit),
             Self::Resume(served, ref met) => Input::Command(Command::Resume(served, met)),
             Self::ExpectPauses(link) => Input::Command(Command::ExpectPauses(link)),

@@ -207,7 +207,14 @@ pub enum Command<'a> {
     /// Count no late proof of a message to this peer, whose key is retired. Spec RET-5.
     #[doc(hidden)]
     Distrust(PublicKey),
+    /// Tell a recipient which message another comes after, though their numbers are apart. Spec ORD-11.
+    #[doc(hidden)]
+    ReportSkip(PublicKey, SkipNotice),
 }
+
+/// The body of a skip notice, after its first four bytes: a port and two ids.
+#[doc(hidden)]
+pub type SkipNotice = [u8; 20];
 
 impl Command<'_> {
     /// Builds [`Self::ReportGap`].
@@ -226,7 +233,7 @@ variant_codes! {
     Send = 1, Read = 2, Candidates = 3, LookUp = 4, Gossip = 5, Recall = 6, SetAnchor = 7,
     ReadAnchor = 8, ReportGap = 9, Near = 10, Unpin = 11, Pin = 12, Prepare = 13, Deposit = 14,
     Resume = 15, ExpectPauses = 16, Unprepare = 17, Pause = 18, Dialling = 19, Spare = 20,
-    Distrust = 21,
+    Distrust = 21, ReportSkip = 22,
 }
 
 /// One message to send.

@@ -24,7 +24,7 @@ mod wait;
 
 pub use crate::timer::{Deadline, WakeReason};
 pub use event::{Event, MessageState, Role};
-pub use input::{Command, Input, LinkEvent, LinkId, Outgoing, SendResult};
+pub use input::{Command, Input, LinkEvent, LinkId, Outgoing, SendResult, SkipNotice};
 pub use output::{DeliveryId, Incoming, Output, ShortBuffer, Ticket, Transmit, Verdict};
 pub use protection::{PairStatus, Policy, Protection};
 pub use record::{Record, RecordKey, RecordKind};

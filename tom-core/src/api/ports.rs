@@ -1,6 +1,7 @@
 //! What `tom-engine` needs for ports. It is no part of the promised interface. Spec: ports.
 
 use crate::identity::{Handle, PublicKey};
+use crate::wire::Reference;
 use crate::wire::port::PortHeader;
 
 /// Decides who may write to which port. Its answers are inputs like any other. Spec PRT-6.
@@ -23,6 +24,14 @@ pub trait Admission {
 
     /// A friend refuses this node's messages for so many seconds, or with 0 takes them again. Spec PAC-7.
     fn note_pause(&self, _by: &PublicKey, _seconds: u32) {}
+
+    /// Whether later messages are held back for this one. Spec FLW-4.
+    fn is_awaited(&self, _message: &Arriving<'_>) -> bool {
+        false
+    }
+
+    /// A sender says which message another comes after. Spec ORD-11.
+    fn note_skip(&self, _from: &PublicKey, _notice: &super::SkipNotice) {}
 }
 
 /// A message that waits for admission.
@@ -33,6 +42,8 @@ pub struct Arriving<'a> {
     pub from: &'a PublicKey,
     /// That node's handle.
     pub handle: Handle,
+    /// Its id. Spec CNT-6.
+    pub id: Reference,
     /// Whether the application has written to that node.
     pub is_friend: bool,
     /// The default for BYTES.

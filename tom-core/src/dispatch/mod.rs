@@ -175,6 +175,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             | Command::Prepare(_)
             | Command::Unprepare(_)
             | Command::Pause(..)
+            | Command::ReportSkip(..)
             | Command::Deposit
             | Command::Resume(..)
             | Command::ExpectPauses(_)

@@ -11,7 +11,7 @@ use crate::flow::IfHeap;
 use crate::identity::Keys;
 use crate::session::{ContactRef, Contacts, Decrypted};
 use crate::wire::port::{Port, PortContent, PortHeader};
-use crate::wire::{ContentHead, ContentKind, NackCode};
+use crate::wire::{ContentHead, ContentKind, NackCode, Reference};
 use crate::{delivery, flow};
 
 #[inline(always)]
@@ -32,7 +32,7 @@ pub(super) fn parse<'b, K, C>(
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Carrier {
     ZeroRtt,
-    Session { is_overtaken: bool },
+    Session,
 }
 
 /// Why a content is not admitted.
@@ -61,7 +61,7 @@ fn admit(
     admission: &dyn Admission,
     (out, delivery, contacts): (&Egress<'_>, &delivery::Messages<'_>, &mut Contacts<'_>),
     from: ContactRef,
-    content: &[u8],
+    (envelope, content): (Reference, &[u8]),
     carrier: Carrier,
     is_hybrid: bool,
 ) -> Result<(), Denial> {
@@ -69,11 +69,14 @@ fn admit(
     if admission.is_blocked(&contact.key) {
         return Err(Denial::Closed);
     }
-    let (header, bytes) = match (PortContent::parse(content), ContentHead::parse(content)) {
-        (Some(Ok(port)), _) => PortHeader::split(port.body).unwrap_or_default(),
-        (_, Ok((head, bytes))) if head.kind == ContentKind::Bytes => (PortHeader::default(), bytes),
+    let (orig, (header, bytes)) = match (PortContent::parse(content), ContentHead::parse(content)) {
+        (Some(Ok(port)), _) => (port.orig, PortHeader::split(port.body).unwrap_or_default()),
+        (_, Ok((head, bytes))) if head.kind == ContentKind::Bytes => {
+            (head.orig, (PortHeader::default(), bytes))
+        }
         _ => return Ok(()),
     };
+    let key = contact.key;
     let has_share = header.port != Port::default() && !header.has(PortHeader::LIVE);
     let unread = |sender| {
         if has_share {
@@ -85,8 +88,9 @@ fn admit(
     let arriving = Arriving {
         of_port: unread(None),
         of_sender: unread(Some(from.handle)),
-        from: &contact.key,
+        from: &key,
         handle: from.handle,
+        id: orig.unwrap_or(envelope),
         is_friend: contact.chosen,
         header,
         bytes,
@@ -103,7 +107,7 @@ fn admit(
         }
         Admit::Yes => {
             flow::admits_incoming(out, delivery, contacts, from, content.len())
-                || carrier == Carrier::Session { is_overtaken: true }
+                || admission.is_awaited(&arriving)
                     && flow::admits_overtaken(out, delivery, content.len())
         }
     };
@@ -118,17 +122,23 @@ fn admit(
 pub(super) fn admit_in_session(
     admission: Option<&dyn Admission>,
     tables: (&Egress<'_>, &delivery::Messages<'_>, &mut Contacts<'_>),
-    (session, n16): (&crate::session::Session, u16),
+    (session, envelope): (&crate::session::Session, Reference),
     content: &[u8],
     lacks_key: &mut IfHeap<Option<ContactRef>>,
 ) -> Result<(), DropReason> {
     let Some(admission) = admission.filter(|_| cfg!(feature = "heap")) else {
         return Ok(());
     };
-    let is_overtaken = session.rx.is_overtaken(n16);
-    let (from, carrier) = (session.contact, Carrier::Session { is_overtaken });
+    let (from, content) = (session.contact, (envelope, content));
     let is_hybrid = session.is_hybrid.is_set();
-    let result = admit(admission, tables, from, content, carrier, is_hybrid);
+    let result = admit(
+        admission,
+        tables,
+        from,
+        content,
+        Carrier::Session,
+        is_hybrid,
+    );
     if result == Err(Denial::Classical) {
         *lacks_key = IfHeap::new(Some(from));
     }
@@ -152,7 +162,7 @@ pub(super) fn admit_zero_rtt<K: Keys, C: Suite>(
         admission,
         tables,
         from,
-        content,
+        (arrival.reference, content),
         Carrier::ZeroRtt,
         is_hybrid,
     ) else {

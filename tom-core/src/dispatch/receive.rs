@@ -232,7 +232,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     return Err(DropReason::UnknownContent);
                 }
                 let tables = (&self.cx.out, &self.delivery, contacts);
-                ports::admit_in_session(admission, tables, (session, n16), content, &mut lacks_key)
+                let envelope = (session, arrival.reference);
+                ports::admit_in_session(admission, tables, envelope, content, &mut lacks_key)
             },
         );
         crypto::scrub();

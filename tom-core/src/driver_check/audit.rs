@@ -195,6 +195,7 @@ impl History {
                 | Command::Unprepare(_)
                 | Command::Distrust(_)
                 | Command::Pause(..)
+                | Command::ReportSkip(..)
                 | Command::Deposit
                 | Command::Resume(..)
                 | Command::Dialling(_)
@@ -328,6 +329,7 @@ fn offer(input: &Input<'_>) -> Offer {
             | Command::Unprepare(_)
             | Command::Distrust(_)
             | Command::Pause(..)
+            | Command::ReportSkip(..)
             | Command::Deposit
             | Command::Resume(..)
             | Command::Dialling(_)

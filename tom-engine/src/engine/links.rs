@@ -112,6 +112,7 @@ impl<K: Keys> Engine<K> {
             shares: messenger.shares,
             now: messenger.base.now,
             pacing: (&mut messenger.pacing).into(),
+            arrivals: (&mut messenger.arrivals).into(),
             is_kept: &|peer| messenger.network.is_kept(peer),
             rooms,
         };

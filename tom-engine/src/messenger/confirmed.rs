@@ -17,25 +17,48 @@ use crate::wire::Reader;
 /// The oldest ids are evicted.
 const CAPACITY: usize = 65_536;
 
-/// What the record of a confirmed message says.
+/// How a message was handed over, if its id does not show that after a restart. Spec ORD-10.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Mark {
+    PastGap = 1,
+    Late = 2,
+}
+
+/// What the record of a confirmed message says. An unconfirmed one has such a record if it has a mark, so that its
+/// confirmation replaces the mark.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Confirmation {
     pub(super) id: [u8; 16],
     /// No copy comes after this.
     pub(super) end: UnixTime,
     pub(super) port: Port,
+    pub(super) mark: Option<Mark>,
 }
 
 impl Confirmation {
     pub(super) fn to_record(self) -> Vec<u8> {
-        [&self.end.as_secs().to_le_bytes()[..], &self.port.0.0].concat()
+        let mark = self.mark.map(|mark| mark as u8);
+        [
+            &self.end.as_secs().to_le_bytes()[..],
+            &self.port.0.0,
+            mark.as_slice(),
+        ]
+        .concat()
     }
 
     pub(super) fn read(id: [u8; 16], record: &[u8]) -> Option<Self> {
         let mut reader = Reader(record);
         let end = UnixTime::from_secs(reader.u64()?);
-        let port = Port(port::Port(*reader.0.first_chunk()?));
-        Some(Self { id, end, port })
+        let (port, mark) = reader.0.split_first_chunk()?;
+        let port = Port(port::Port(*port));
+        let mut marks = [Mark::PastGap, Mark::Late].into_iter();
+        let mark = marks.find(|known| mark == [*known as u8]);
+        Some(Self {
+            id,
+            end,
+            port,
+            mark,
+        })
     }
 }
 

@@ -10,13 +10,14 @@ use tom_core::time::{Span, UnixTime};
 use tom_core::wire::Trace;
 use tom_core::wire::port::PortHeader;
 
+use super::confirmed::Mark;
 use super::records::{Answer, Records};
 use super::restored::{Arrival, RestoredInbox};
 use crate::api::{Event, Id};
 use crate::base::Base;
 use crate::context::News;
 use crate::links::Network;
-use crate::order::{Arrivals, delivery_id};
+use crate::order::{Arrivals, Ready, delivery_id};
 use crate::pacing::Pacing;
 use crate::ports::Shares;
 use crate::spool::{Clock, Loaded, MaybeSpool, on_port};
@@ -80,8 +81,12 @@ impl<K: Keys> Inbound<'_, K> {
         }
         let has_orig = message.has_orig;
         if let Some(version) = version {
-            let message = arrived;
-            return self.restored.hold(version, Arrival { message, has_orig });
+            let arrival = Arrival {
+                mark: self.restored.take_mark(&arrived.id.to_bytes()),
+                message: arrived,
+                has_orig,
+            };
+            return self.restored.hold(version, arrival);
         }
         self.release_restored();
         self.arrivals.arrive(self.base.now, arrived, has_orig);
@@ -93,14 +98,45 @@ impl<K: Keys> Inbound<'_, K> {
         if self.restored.is_empty() || self.records.may_restore_inbox() {
             return false;
         }
-        for (_, Arrival { message, has_orig }) in self.restored.take_all() {
-            self.arrivals.arrive(self.base.now, message, has_orig);
-        }
+        self.replay_restored();
         true
     }
 
+    /// What was handed over in the last run waits for no gap again, and keeps its mark. Spec ORD-10.
+    fn replay_restored(&mut self) {
+        let now = self.base.now;
+        let (mut handed, mut late) = (Vec::new(), Vec::new());
+        for (_, arrival) in self.restored.take_all() {
+            let Arrival {
+                mut message,
+                has_orig,
+                mark,
+            } = arrival;
+            let id = on_port(message.port, message.id);
+            if mark == Some(Mark::Late) {
+                message.late = true;
+                late.push(message);
+                continue;
+            }
+            if mark.is_some() || self.arrivals.has_passed(id) {
+                handed.push(id);
+            }
+            self.arrivals.arrive(now, message, has_orig);
+        }
+        for id in handed {
+            self.arrivals.release_before(now, id);
+        }
+        for message in late {
+            self.arrivals.arrive(now, message, true);
+        }
+    }
+
     /// Passes on a message whose turn it is. The answer frees the core's entry of one that now waits in the store.
-    pub(super) fn demultiplex(&mut self, message: Message, shares: &Shares) -> Option<Answer> {
+    pub(super) fn demultiplex(&mut self, ready: Ready, shares: &Shares) -> Option<Answer> {
+        let Ready {
+            message,
+            is_past_gap,
+        } = ready;
         if message.port.own().is_some() {
             self.news.notices.push_back(message);
             self.news.is_due = true;
@@ -124,6 +160,15 @@ impl<K: Keys> Inbound<'_, K> {
                 }
                 return self.records.release(self.base, message.id);
             }
+        }
+        if message.late || is_past_gap {
+            let mark = if message.late {
+                Mark::Late
+            } else {
+                Mark::PastGap
+            };
+            self.records
+                .store_handed(self.base, message.id.to_bytes(), Some(mark));
         }
         self.hand_over(message);
         None

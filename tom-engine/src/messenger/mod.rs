@@ -109,7 +109,7 @@ pub(crate) struct Messenger<K: Keys> {
     pub(crate) records: Records,
     pub(crate) outbox: Outbox,
     /// The order of the messages that arrive.
-    arrivals: Arrivals,
+    pub(crate) arrivals: Arrivals,
     restored: RestoredInbox,
     unkept: UnkeptTimer,
     deposits: Deposits,

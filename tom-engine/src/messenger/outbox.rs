@@ -16,7 +16,7 @@ use super::waits::{self, Way};
 use crate::api::{Event, reply};
 use crate::base::Base;
 use crate::links::Network;
-use crate::order::Numbering;
+use crate::order::{Numbering, Skip};
 use crate::rendezvous::Rendezvous;
 use crate::sorted::{SortedMap, SortedSet};
 use crate::spool::{Clock, MaybeSpool};
@@ -40,7 +40,11 @@ impl Outbox {
 
     /// The id that follows that of the last message under way, which lets the recipient put them in order. `None` if
     /// the message begins a run. Spec ORD-1.
-    pub(super) fn next_id(&mut self, party: Handle, last: Option<MessageId>) -> Option<MessageId> {
+    pub(super) fn next_id(
+        &mut self,
+        party: Handle,
+        last: Option<MessageId>,
+    ) -> Option<(MessageId, Option<Skip>)> {
         let last = self.numbering.newest(party, last)?;
         Some(self.numbering.following(party, last))
     }

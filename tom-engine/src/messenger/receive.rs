@@ -13,11 +13,11 @@ use crate::ports::Ports;
 impl<K: Keys> Messenger<K> {
     /// Passes on the next message whose turn it is. Returns false if there is none.
     pub(super) fn take_arrived(&mut self) -> bool {
-        let Some(message) = self.arrivals.take_ready() else {
+        let Some(ready) = self.arrivals.take_ready() else {
             return false;
         };
         let shares = self.shares;
-        if let Some(answer) = self.inbound().demultiplex(message, &shares) {
+        if let Some(answer) = self.inbound().demultiplex(ready, &shares) {
             let _delivered_again_after_a_restart = self.feed_or_defer(answer);
         }
         true

@@ -11,9 +11,10 @@ use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::Keys;
 use tom_core::time::{Span, UnixTime};
 
-use super::confirmed::{Confirmation, Confirmed};
+use super::confirmed::{Confirmation, Confirmed, Mark};
 use super::ends::Ends;
 use super::prompt::PromptReader;
+use super::restored::RestoredInbox;
 use crate::base::Base;
 use crate::order::{Arrivals, delivery_id};
 use crate::output::Outputs;
@@ -31,7 +32,7 @@ const MAX_DEFERRED: usize = 16_384;
 /// The most records of one sort that are removed at a time because they have ended.
 const MAX_ENDED: usize = 1_024;
 
-fn confirmed_key(id: [u8; 16]) -> StoreKey {
+pub(super) fn confirmed_key(id: [u8; 16]) -> StoreKey {
     let mut key = [CONFIRMED; 17];
     key[1..].copy_from_slice(&id);
     StoreKey(key)
@@ -276,11 +277,22 @@ impl Records {
         &mut self,
         base: &mut Base<K>,
         arrivals: &mut Arrivals,
+        restored: &mut RestoredInbox,
     ) {
         let Some(confirmed) = &mut self.confirmed else {
             return;
         };
-        for Confirmation { id, end, port } in confirmed.take_restored() {
+        for Confirmation {
+            id,
+            end,
+            port,
+            mark,
+        } in confirmed.take_restored()
+        {
+            if let Some(mark) = mark {
+                restored.note_mark(id, mark);
+                continue;
+            }
             let came = end.as_secs().saturating_sub(CONFIRMED_LIFETIME.as_secs());
             let ends = UnixTime::from_secs(came).plus(base.node.settings().max_lifetime());
             arrivals.restore(base.now, on_port(port, delivery_id(id)), ends);
@@ -365,28 +377,43 @@ impl Records {
         let Some(confirmed) = self.confirmed.as_mut().filter(|ids| !ids.has(&id)) else {
             return;
         };
-        let end = base.time().plus(CONFIRMED_LIFETIME);
-        let evicted = confirmed.add(id, end);
-        if !base.node.settings().durable {
-            return;
+        let evicted = confirmed.add(id, base.time().plus(CONFIRMED_LIFETIME));
+        self.store_handed(base, id, None);
+        if let Some(evicted) = evicted.filter(|_| base.node.settings().durable) {
+            base.outputs.push(Output::Forget(confirmed_key(evicted)));
         }
+    }
+
+    /// Stores the mark of a message in the core's inbox, or without one its confirmation.
+    pub(super) fn store_handed<K: Keys>(
+        &mut self,
+        base: &mut Base<K>,
+        id: [u8; 16],
+        mark: Option<Mark>,
+    ) {
+        let is_durable = base.node.settings().durable;
+        let Some(confirmed) = self.confirmed.as_mut().filter(|_| is_durable) else {
+            return;
+        };
         if !base.has_stored_time() {
             base.store_time(self.time_key);
         }
-        let port = Port(
-            base.node
-                .port_of_received(delivery_id(id))
-                .unwrap_or_default(),
-        );
+        let end = base.time().plus(CONFIRMED_LIFETIME);
+        let port = base.node.port_of_received(delivery_id(id));
+        let port = Port(port.unwrap_or_default());
         base.outputs.push(Output::Store {
             key: confirmed_key(id),
             version: confirmed.next_version(),
             expires: None,
-            bytes: Confirmation { id, end, port }.to_record().into(),
+            bytes: Confirmation {
+                id,
+                end,
+                port,
+                mark,
+            }
+            .to_record()
+            .into(),
             may_linger: false,
         });
-        if let Some(evicted) = evicted {
-            base.outputs.push(Output::Forget(confirmed_key(evicted)));
-        }
     }
 }

@@ -3,6 +3,7 @@
 
 use alloc::vec::Vec;
 
+use super::confirmed::Mark;
 use crate::Message;
 use crate::sorted::SortedMap;
 
@@ -10,15 +11,18 @@ use crate::sorted::SortedMap;
 pub(super) struct Arrival {
     pub(super) message: Message,
     pub(super) has_orig: bool,
+    pub(super) mark: Option<Mark>,
 }
 
-/// The core's inbox bounds both tables.
+/// The core's inbox bounds these tables.
 #[derive(Debug, Default)]
 pub(super) struct RestoredInbox {
     /// The versions of the records that the core has taken but not delivered yet. They grow in the order of arrival.
     versions: SortedMap<[u8; 16], u32>,
     /// By version. Those with the same one stay as they came.
     waiting: SortedMap<(u32, usize), Arrival>,
+    /// Of messages that have not been delivered yet. These records come first.
+    marks: SortedMap<[u8; 16], Mark>,
 }
 
 impl RestoredInbox {
@@ -29,6 +33,19 @@ impl RestoredInbox {
     /// Returns the version of a message's record if it was read back.
     pub(super) fn take_version(&mut self, id: &[u8; 16]) -> Option<u32> {
         self.versions.remove(id)
+    }
+
+    pub(super) fn note_mark(&mut self, id: [u8; 16], mark: Mark) {
+        self.marks.insert(id, mark);
+    }
+
+    pub(super) fn take_mark(&mut self, id: &[u8; 16]) -> Option<Mark> {
+        self.marks.remove(id)
+    }
+
+    /// The marks whose messages the store has lost. Call it once all records have come.
+    pub(super) fn take_stray_marks(&mut self) -> Vec<([u8; 16], Mark)> {
+        self.marks.take_if(|id, _| !self.versions.contains_key(id))
     }
 
     pub(super) fn hold(&mut self, version: u32, arrival: Arrival) {

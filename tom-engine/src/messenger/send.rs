@@ -107,7 +107,7 @@ impl<K: Keys> Messenger<K> {
             .get()
             .and_then(|spool| spool.newest_outgoing(&message.to, port));
         let last = spooled.or_else(|| self.base.newest_unsettled(&message.to, port));
-        let id = self.outbox.next_id(party, last);
+        let (id, skip) = self.outbox.next_id(party, last).unzip();
         let mut message: Outgoing<'_> = message;
         message.id = id.as_ref();
         let id = if spooled.is_some() {
@@ -124,6 +124,10 @@ impl<K: Keys> Messenger<K> {
             }
         };
         self.outbox.on_accepted(party, id);
+        if let Some(skip) = skip.flatten() {
+            let notice = Command::ReportSkip(message.to, skip.to_notice(port));
+            let _only_saves_a_wait = self.command(notice);
+        }
         if !self.network.carriers.is_unused() {
             let has_link = self.network.links().next().is_some();
             self.network.carriers.note_message(&message.to, has_link);

@@ -6,11 +6,11 @@ use tom_core::identity::Keys;
 use tom_core::time::Span;
 use tom_core::wire::MessageId;
 
-use super::records::{Answer, CONFIRMED};
+use super::records::{Answer, CONFIRMED, confirmed_key};
 use super::{Messenger, accepted};
 use crate::spool::Direction;
 use crate::store_key::{BadRecord, Kind};
-use crate::{Contacts, Port, StoreKey};
+use crate::{Contacts, Output, Port, StoreKey};
 
 impl<K: Keys> Messenger<K> {
     /// Reads back a record about messages, sessions or peers. `age` is the time since it was first stored.
@@ -30,7 +30,7 @@ impl<K: Keys> Messenger<K> {
             return Ok(self.records.restore_confirmed(id, version, bytes)?);
         }
         self.records
-            .replay_confirmed(&mut self.base, &mut self.arrivals);
+            .replay_confirmed(&mut self.base, &mut self.arrivals, &mut self.restored);
         if key.is_spooled() {
             match Direction::of(key).ok_or(BadRecord)? {
                 Direction::Outgoing => {
@@ -68,6 +68,10 @@ impl<K: Keys> Messenger<K> {
                 self.outbox
                     .on_refused(Port(port).party(to.handle()), MessageId(id));
             }
+            // Its mark stays in the store too, for a run that has room.
+            if kind == RecordKind::Inbox {
+                self.restored.take_mark(&id);
+            }
             return Err(refusal);
         }
         if kind == RecordKind::Outbox {
@@ -99,7 +103,10 @@ impl<K: Keys> Messenger<K> {
     pub(crate) fn end_restoring(&mut self) {
         if let Some(deferred) = self.records.end_restoring() {
             self.records
-                .replay_confirmed(&mut self.base, &mut self.arrivals);
+                .replay_confirmed(&mut self.base, &mut self.arrivals, &mut self.restored);
+            for (id, _) in self.restored.take_stray_marks() {
+                self.base.outputs.push(Output::Forget(confirmed_key(id)));
+            }
             self.peering().on_contacts_changed();
             self.base.redate_restored();
             for answer in deferred {

@@ -4,6 +4,8 @@
 
 mod arrivals;
 mod numbering;
+mod sender;
+mod skip;
 #[cfg(test)]
 mod tests;
 
@@ -12,6 +14,8 @@ use tom_core::wire::{Handle, MessageId, Reference};
 
 pub(crate) use arrivals::Arrivals;
 pub(crate) use numbering::Numbering;
+pub(crate) use sender::{Awaited, Ready};
+pub(crate) use skip::Skip;
 
 /// The last byte of an id that follows another.
 const FOLLOWS: u8 = MessageId::FOLLOWS;
@@ -22,7 +26,7 @@ const SAME_RUN: u64 = 1 << 50;
 /// A sender that does not know its last number skips at least this many, and a random number of `SKIP_BITS`.
 const SKIP_LEAST: u64 = 1 << 24;
 const SKIP_BITS: u32 = 40;
-/// It skips a multiple of this, so that the lowest byte counts on.
+/// It skips a multiple of this: a recipient of release 0.7 reads no skip notice, and goes by the lowest byte.
 const SKIP_UNIT: u64 = 256;
 
 /// The first seven bytes of an id. They wrap around.
@@ -45,17 +49,6 @@ impl Number {
     /// Whether it comes after `other`, by less than `within`.
     const fn is_after(self, other: Self, within: u64) -> bool {
         self.0 != other.0 && self.since(other) < within
-    }
-
-    /// Whether its sender has skipped to it from `other`, or from one of the few before that. Spec ORD-11.
-    const fn resumes(self, other: Self) -> bool {
-        /// The sender may have forgotten so many messages because they were proven.
-        const FORGOTTEN: u64 = 7;
-        const FAR: u64 = SKIP_LEAST / 2;
-        const WITHIN: u64 = 2 << SKIP_BITS;
-        let (ahead, behind) = (self.since(other), other.since(self));
-        let distance = if ahead < behind { ahead } else { behind };
-        FAR < distance && distance < WITHIN && (behind + 1) % SKIP_UNIT <= FORGOTTEN
     }
 
     pub(crate) const fn is_later_than(self, other: Self) -> bool {

@@ -9,7 +9,7 @@ use tom_core::entropy::Drbg;
 use tom_core::identity::Handle;
 use tom_core::wire::{MessageId, Reference};
 
-use super::{FOLLOWS, Number, SKIP_BITS, SKIP_LEAST, SKIP_UNIT};
+use super::{FOLLOWS, Number, SKIP_BITS, SKIP_LEAST, SKIP_UNIT, Skip};
 
 /// The recipients whose last number is remembered. The next message to any other skips ahead.
 const CAPACITY: usize = 1_024;
@@ -33,8 +33,13 @@ impl Numbering {
     }
 
     /// The id of a message that is written while `unsettled` is the newest under way to its recipient. Spec ORD-1, ORD-2.
-    pub(crate) fn following(&mut self, to: Handle, unsettled: MessageId) -> MessageId {
-        let Number(number) = match self.last.iter().find(|(known, _)| *known == to) {
+    pub(crate) fn following(
+        &mut self,
+        to: Handle,
+        unsettled: MessageId,
+    ) -> (MessageId, Option<Skip>) {
+        let last = self.last.iter().find(|(known, _)| *known == to);
+        let Number(number) = match last {
             Some((_, last)) => last.plus(1),
             // Later ones may have been proven and forgotten, or the store may be an old copy.
             None => {
@@ -49,7 +54,12 @@ impl Numbering {
         id[7] = FOLLOWS;
         // This half is never sent and tells no messages apart, so it is not worth a call for fresh entropy.
         id[8..].copy_from_slice(&self.rng.next_u64().to_le_bytes());
-        MessageId(id)
+        let id = MessageId(id);
+        let skip = Skip {
+            from: unsettled.reference(),
+            to: id.reference(),
+        };
+        (id, last.is_none().then_some(skip))
     }
 
     /// An id that follows none.

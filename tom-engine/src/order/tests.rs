@@ -31,6 +31,16 @@ fn message(sender: u8, id: MessageId, payload: usize) -> Message {
     }
 }
 
+fn take_all(arrivals: &mut Arrivals) -> impl Iterator<Item = Message> {
+    core::iter::from_fn(|| Some(arrivals.take_ready()?.message))
+}
+
+fn note_skip(arrivals: &mut Arrivals, now: Instant, from: MessageId, to: MessageId) {
+    let (from, to) = (from.reference(), to.reference());
+    let party = crate::Port::default().party(key(2).handle());
+    arrivals.note_skip(now, party, Skip { from, to });
+}
+
 /// The ids of messages that are all under way at once. Their sender forgets its last number where `restarts` says so.
 fn run(first: MessageId, restarts: &[bool]) -> Vec<MessageId> {
     let (mut numbering, to, mut ids) = (Numbering::new(rng()), key(1).handle(), vec![first]);
@@ -41,7 +51,7 @@ fn run(first: MessageId, restarts: &[bool]) -> Vec<MessageId> {
         } else {
             numbering.note_accepted(to, newest);
         }
-        ids.push(numbering.following(to, newest));
+        ids.push(numbering.following(to, newest).0);
     }
     ids
 }
@@ -71,7 +81,7 @@ fn the_runs_of_two_lives_of_a_sender_come_in_order_or_are_marked_as_late() {
             );
         }
         arrivals.tick(Instant::ZERO.plus(Span::from_secs(60)));
-        let handed: Vec<_> = core::iter::from_fn(|| arrivals.take_ready()).collect();
+        let handed: Vec<_> = take_all(&mut arrivals).collect();
         assert_eq!(handed.len(), order.len());
         let in_time = handed.iter().filter(|it| !it.late);
         let of_first_run = in_time.map(|it| it.payload[7]).filter(|it| *it < 3);
@@ -87,7 +97,7 @@ fn a_new_run_that_begins_a_little_below_an_old_one_releases_it() {
     let mut arrivals = Arrivals::new(false);
     arrivals.arrive(Instant::ZERO, message(2, old[1], 1), true);
     arrivals.arrive(Instant::ZERO, message(2, new, 2), false);
-    let handed = core::iter::from_fn(|| arrivals.take_ready());
+    let handed = take_all(&mut arrivals);
     let handed: Vec<_> = handed.map(|it| it.id.reference).collect();
     assert_eq!(handed, [old[1].reference(), new.reference()]);
 }
@@ -96,13 +106,13 @@ fn a_new_run_that_begins_a_little_below_an_old_one_releases_it() {
 fn of_two_skips_from_one_missing_message_the_older_comes_first() {
     let skip_to = |high: u8| MessageId([1, 0, 0, 0, high, 0, 0, FOLLOWS, 0, 0, 0, 0, 0, 0, 0, 0]);
     let (older, mut newer) = (message(2, skip_to(9), 1), message(2, skip_to(5), 2));
-    newer.written = UnixTime::from_secs(60);
+    (newer.written, newer.ends) = (UnixTime::from_secs(60), UnixTime::from_secs(60));
     let written = [older.id, newer.id];
     let mut arrivals = Arrivals::new(false);
     arrivals.arrive(Instant::ZERO, older, true);
     arrivals.arrive(Instant::ZERO, newer, true);
     arrivals.tick(Instant::ZERO.plus(Span::from_secs(60)));
-    let handed = core::iter::from_fn(|| arrivals.take_ready());
+    let handed = take_all(&mut arrivals);
     assert_eq!(handed.map(|it| it.id).collect::<Vec<_>>(), written);
 }
 
@@ -115,7 +125,7 @@ fn a_message_that_was_passed_over_before_a_restart_is_late() {
         UnixTime::from_secs(0),
     );
     arrivals.arrive(Instant::ZERO, message(2, ids[0], 0), false);
-    assert!(arrivals.take_ready().unwrap().late);
+    assert!(arrivals.take_ready().unwrap().message.late);
 }
 
 #[test]
@@ -145,19 +155,62 @@ fn many_senders_do_not_push_out_one_whose_message_waits() {
         );
     }
     arrivals.arrive(Instant::ZERO, message(2, ids[0], 0), true);
-    assert_eq!(core::iter::from_fn(|| arrivals.take_ready()).count(), 2);
+    assert_eq!(take_all(&mut arrivals).count(), 2);
 }
 
+// Covers: ORD-11
 #[test]
-fn a_first_message_that_many_restarts_within_a_second_have_overtaken_is_late() {
-    let (mut arrivals, ids) = (Arrivals::new(false), run(MessageId([1; 16]), &[true; 20]));
-    for number in (1..=20).chain([0]) {
-        arrivals.arrive(Instant::ZERO, message(2, ids[number], number), true);
+fn a_skip_notice_has_the_bytes_of_the_example() {
+    let notice = *b"\0\0\0\0\x00\x00\x13\x34\x56\x78\x9a\xa7\x01\x07\x13\x35\x56\x78\x9a\xa7";
+    let (port, skip) = Skip::read(&notice).unwrap();
+    assert_eq!(port, crate::Port::default());
+    assert_eq!(
+        Number::of(skip.to).since(Number::of(skip.from)),
+        (1 << 24) + 0x701
+    );
+    assert_eq!(skip.to_notice(port), notice);
+}
+
+// Covers: ORD-3, ORD-11
+#[test]
+fn no_length_of_a_gap_before_a_skip_looks_like_none() {
+    let mut restarts = [false; 600];
+    restarts[299] = true;
+    let ids = run(MessageId([1; 16]), &restarts);
+    for last in 0..299 {
+        let mut arrivals = Arrivals::new(false);
+        note_skip(&mut arrivals, Instant::ZERO, ids[299], ids[300]);
+        for number in [300, 301, 556, last] {
+            arrivals.arrive(
+                Instant::ZERO,
+                message(2, ids[number], number),
+                number != last,
+            );
+        }
+        // The last began a run, as far as this node knows.
+        assert_eq!(take_all(&mut arrivals).count(), 1, "after {last}");
     }
-    let read = Vec::from_iter(core::iter::from_fn(|| arrivals.take_ready()));
-    let (first, later) = read.split_last().unwrap();
-    assert_eq!((first.id.reference, first.late), (ids[0].reference(), true));
-    assert!(!later.is_empty() && later.iter().all(|it| !it.late));
+}
+
+// Covers: ORD-11
+#[test]
+fn of_too_many_skip_notices_the_newest_are_kept() {
+    let (mut arrivals, ids) = (Arrivals::new(false), run(MessageId([1; 16]), &[true; 20]));
+    for pair in ids.windows(2) {
+        note_skip(&mut arrivals, Instant::ZERO, pair[0], pair[1]);
+    }
+    for number in 0..4 {
+        arrivals.arrive(Instant::ZERO, message(2, ids[number], number), number > 0);
+    }
+    assert_eq!(take_all(&mut arrivals).count(), 1);
+    let later = Instant::ZERO.plus(Span::from_secs(5));
+    arrivals.arrive(Instant::ZERO, message(2, ids[4], 4), true);
+    arrivals.tick(later);
+    for number in (5..=20).rev() {
+        arrivals.arrive(later, message(2, ids[number], number), true);
+    }
+    let read = take_all(&mut arrivals).map(|it| usize::from(it.payload[7]));
+    assert!(read.eq(1..=20));
 }
 
 proptest! {
@@ -167,6 +220,7 @@ proptest! {
         sent in prop::collection::vec((prop::bool::weighted(0.1), 0..12_000_u64), 1..30),
         first_delay in 0..12_000_u64,
         reports_gaps: bool,
+        has_notices: bool,
     ) {
         let restarts: Vec<_> = sent.iter().map(|(restart, _)| *restart).collect();
         let ids = run(MessageId([1; 16]), &restarts);
@@ -174,13 +228,16 @@ proptest! {
         let mut arriving: Vec<_> = delays.map(Instant::from_millis).zip(0..).collect();
         arriving.sort_unstable();
         let (mut arrivals, mut read) = (Arrivals::new(reports_gaps), Vec::new());
+        for (at, _) in restarts.iter().enumerate().filter(|(_, restart)| **restart && has_notices) {
+            note_skip(&mut arrivals, Instant::ZERO, ids[at], ids[at + 1]);
+        }
         let end = Instant::ZERO.plus(Span::from_secs(60));
         for (now, number) in arriving.into_iter().map(|(at, number)| (at, Some(number))).chain([(end, None)]) {
             while let Some(due) = arrivals.deadline().filter(|due| *due <= now) {
                 arrivals.tick(due);
             }
             number.into_iter().for_each(|number: usize| arrivals.arrive(now, message(2, ids[number], number), true));
-            read.extend(core::iter::from_fn(|| arrivals.take_ready()));
+            read.extend(take_all(&mut arrivals));
         }
         prop_assert_eq!((read.len(), arrivals.deadline()), (ids.len(), None));
         for (place, message) in read.iter().enumerate() {

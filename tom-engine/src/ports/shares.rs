@@ -1,6 +1,6 @@
 //! How much of the core's tables a named port may take, so that one application cannot stall the others.
 
-use tom_core::api::ports::{Admit, Arriving, Unread};
+use tom_core::api::ports::{Arriving, Unread};
 use tom_core::error::{Full, Refusal, TableName};
 
 /// Entries of a table, and the blocks that hold their bytes.
@@ -40,13 +40,14 @@ impl Shares {
     }
 
     /// One sender gets half of a port's share, and the last quarter stays for contacts. Spec PRT-7.
-    pub(crate) const fn admit(&self, message: &Arriving<'_>, is_contact: bool) -> Admit {
+    pub(crate) const fn admits(&self, message: &Arriving<'_>, is_contact: bool) -> bool {
         let quarters = if is_contact { 4 } else { 3 };
-        if self.is_below(message.of_port, quarters) && self.is_below(message.of_sender, 2) {
-            Admit::Yes
-        } else {
-            Admit::Full
-        }
+        self.is_below(message.of_port, quarters) && self.is_below(message.of_sender, 2)
+    }
+
+    /// Whether a message's port holds less than so many times its share.
+    pub(crate) const fn is_within(&self, message: &Arriving<'_>, times: u32) -> bool {
+        self.is_below(message.of_port, 4 * times)
     }
 
     /// Whether further messages for a port should wait in the store.

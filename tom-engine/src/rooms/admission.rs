@@ -3,6 +3,7 @@
 use core::cell::RefCell;
 
 use tom_core::api::ports::{Admission, Admit, Arriving};
+use tom_core::api::{DeliveryId, SkipNotice};
 use tom_core::identity::{Handle, PublicKey};
 use tom_core::time::Instant;
 use tom_core::wire::port::PortHeader;
@@ -10,6 +11,7 @@ use tom_core::wire::port::PortHeader;
 use super::Rooms;
 use crate::api::OwnPort;
 use crate::guard::{Door, Guard};
+use crate::order::{Arrivals, Awaited, Skip};
 use crate::pacing::Pacing;
 use crate::ports::Shares;
 use crate::{HAS_STREAMS, Port};
@@ -21,6 +23,7 @@ pub(crate) struct Doorman<'a> {
     pub(crate) now: Instant,
     /// It has to hear of each message before the next one of the same datagram is judged.
     pub(crate) pacing: RefCell<&'a mut Pacing>,
+    pub(crate) arrivals: RefCell<&'a mut Arrivals>,
     /// Whether the user keeps a link to a peer.
     pub(crate) is_kept: &'a dyn Fn(&PublicKey) -> bool,
     pub(crate) rooms: &'a Rooms,
@@ -46,7 +49,7 @@ impl Admission for Doorman<'_> {
             Ok(_) if port == Port::default() && self.is_paused(message) => Admit::Full,
             // The core shares out the default port itself.
             Ok(_) if port == Port::default() => Admit::Yes,
-            Ok(pass) => self.shares.admit(message, !pass.is_stranger),
+            Ok(pass) => self.admit_to_share(message, !pass.is_stranger),
             Err(_) => Admit::Closed,
         }
     }
@@ -68,9 +71,42 @@ impl Admission for Doorman<'_> {
     fn note_pause(&self, by: &PublicKey, seconds: u32) {
         self.pacing.borrow_mut().note_pause(self.now, by, seconds);
     }
+
+    fn is_awaited(&self, message: &Arriving<'_>) -> bool {
+        self.awaits(message) != Awaited::No
+    }
+
+    fn note_skip(&self, from: &PublicKey, notice: &SkipNotice) {
+        // Each port takes an entry, so a sender may name only those that it can write to.
+        if let Some((port, skip)) = Skip::read(notice)
+            && (port.own().is_some() || self.guard.lets_in(from, Door::Message(port)))
+        {
+            let party = port.party(from.handle());
+            self.arrivals.borrow_mut().note_skip(self.now, party, skip);
+        }
+    }
 }
 
 impl Doorman<'_> {
+    fn awaits(&self, message: &Arriving<'_>) -> Awaited {
+        self.arrivals.borrow().awaits(DeliveryId {
+            sender: Port(message.header.port).party(message.handle),
+            reference: message.id,
+        })
+    }
+
+    /// Held messages may fill a share, and only the missing one can release them. Those of later gaps get less room,
+    /// so that they never take that of the first. Spec PRT-7.
+    fn admit_to_share(&self, message: &Arriving<'_>, is_contact: bool) -> Admit {
+        let has_room = self.shares.admits(message, is_contact)
+            || match self.awaits(message) {
+                Awaited::No => false,
+                Awaited::InLaterGap => self.shares.is_within(message, 2),
+                Awaited::InFirstGap => self.shares.is_within(message, 4),
+            };
+        if has_room { Admit::Yes } else { Admit::Full }
+    }
+
     fn is_stranger(&self, peer: &PublicKey) -> bool {
         !self.guard.contacts.has(peer) && !(self.is_kept)(peer)
     }
@@ -119,6 +155,6 @@ impl Doorman<'_> {
             return Admit::Closed;
         }
         // Whoever the engine writes to, as a fellow member, gets a contact's room for frames, though no right.
-        self.shares.admit(message, is_contact || message.is_friend)
+        self.admit_to_share(message, is_contact || message.is_friend)
     }
 }

@@ -356,3 +356,96 @@ fn a_recipient_that_restarts_knows_which_message_is_next() {
     net.host(3).read_all(now);
     assert_eq!(net.host(3).numbers(), [1]);
 }
+
+/// Restarts node 3, and lets its application read what it is given within a second.
+fn restart_and_read(net: &mut Net) -> Vec<(usize, bool)> {
+    start(net, 3, true);
+    net.host(3).unread.get_or_insert_default();
+    net.run(1);
+    let unread = net.host(3).unread.iter().flatten();
+    let number = |payload: &[u8]| Some(usize::from_be_bytes(*payload.first_chunk()?));
+    unread
+        .filter_map(|message| Some((number(&message.payload)?, message.late)))
+        .collect()
+}
+
+// Covers: ORD-3, ORD-5, ORD-10
+#[test]
+fn one_gap_and_a_restart_of_the_sender_shuffle_no_backlog() {
+    let mut net = line(true);
+    net.stop(3);
+    let recalled = net.send(1, 3, &numbered(999, 8));
+    net.offer((1, 3), 0..150, 8);
+    net.run(1);
+    start(&mut net, 1, true);
+    net.offer((1, 3), 150..300, 8);
+    net.call(1, Recall::new(recalled.into())).unwrap();
+    start(&mut net, 3, true);
+    net.host(3).unread = Some(VecDeque::new());
+    net.run_until(120, |net| {
+        net.hosts[&3].unread.iter().flatten().count() == 300
+    });
+    let in_order = Vec::from_iter((0..300).map(|number| (number, false)));
+    assert_eq!(restart_and_read(&mut net), in_order);
+}
+
+// Covers: ORD-6, ORD-10
+#[test]
+fn a_late_message_keeps_its_mark_across_restarts_until_it_is_confirmed() {
+    let mut net = line(true);
+    let first = lose(&mut net, 0);
+    net.offer((1, 3), 1..2, 8);
+    net.run_while(Span::from_millis(25), |_| true);
+    net.stop(1);
+    net.run(6);
+    assert_eq!(net.host(3).numbers(), [1]);
+    net.host(3).unread = Some(VecDeque::new());
+    start(&mut net, 1, true);
+    net.run_until(10, |net| net.is_proven(1, first));
+    for _ in 0..2 {
+        assert_eq!(restart_and_read(&mut net), [(0, true)]);
+    }
+    let now = net.now;
+    net.host(3).read_all(now);
+    net.run(1);
+    assert_eq!(restart_and_read(&mut net), []);
+}
+
+// Covers: ORD-10, ORD-11
+#[test]
+fn unread_messages_wait_for_no_skip_again_after_a_restart() {
+    let mut net = line(true);
+    net.stop(3);
+    for number in 0..4 {
+        net.offer((1, 3), number..number + 1, 8);
+        net.run(1);
+        start(&mut net, 1, true);
+    }
+    start(&mut net, 3, true);
+    net.host(3).unread = Some(VecDeque::new());
+    net.run_until(120, |net| {
+        net.hosts[&3].unread.iter().flatten().count() == 4
+    });
+    assert_eq!(
+        restart_and_read(&mut net),
+        [0, 1, 2, 3].map(|it| (it, false))
+    );
+}
+
+#[test]
+fn the_mark_of_a_message_that_the_store_has_lost_is_removed() {
+    let mut net = line(true);
+    net.host(3).unread = Some(VecDeque::new());
+    let lost = lose(&mut net, 0);
+    net.offer((1, 3), 1..2, 8);
+    net.call(1, Recall::new(lost.into())).unwrap();
+    net.run(6);
+    let inbox = tom_core::api::RecordKind::Inbox.code();
+    let disk = &mut net.host(3).disk;
+    let mut key = *disk.keys().find(|key| key.0[0] == inbox).unwrap();
+    disk.remove(&key);
+    key.0[0] = crate::messenger::CONFIRMED;
+    assert!(disk.contains_key(&key));
+    assert_eq!(restart_and_read(&mut net), []);
+    assert!(!net.host(3).disk.contains_key(&key));
+}

@@ -11,6 +11,7 @@ use crate::craft::*;
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "order", "member";
     sender_numbers_its_messages: "ORD-1 ORD-2",
     recipient_waits_for_a_gap: "ORD-3 ORD-6",
+    skip_hides_no_missing_message: "ORD-3",
     gap_is_given_up: "ORD-4 ORD-5 ORD-6",
     repeated_id_with_another_content_is_delivered: "HRD-7",
     volatile_recipient_reports_a_gap: "DLV-15 ORD-7",
@@ -117,6 +118,24 @@ fn recipient_waits_for_a_gap(d: &mut Dialogue) -> Result<()> {
         "ORD-6",
         d.node.delivery(&[1])["late"] == false,
         "no mark on a message in its place",
+    )
+}
+
+/// The notice names a message that is still missing, and the lowest byte of the skip fits the one that has come.
+fn skip_hides_no_missing_message(d: &mut Dialogue) -> Result<()> {
+    start_in_session(d)?;
+    let first = d.tell(ANN, &bytes(&[0]))?;
+    let from = id_after(&first.reference, 1);
+    let to = id_after(&first.reference, (1 << 24) + 1);
+    d.tell(ANN, &pad(&cat![b"skip", [0; 4], from, to]))?;
+    d.tell(ANN, &cat![[ASKS | ORIG | BYTES], to, [2]])?;
+    d.wait(SECOND)?;
+    follow(d, &first, 1)?;
+    d.wait(2 * MINUTE)?;
+    check(
+        "ORD-3",
+        d.node.payloads().concat() == [0, 1, 2],
+        "the order of writing",
     )
 }
 

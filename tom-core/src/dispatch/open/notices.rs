@@ -1,7 +1,8 @@
-//! Tells the sender of a message which relays it passed, that this node is back, what is missing, or that it has to wait.
-//! Spec: content, "Path receipt"; custody, "Coming back"; order, "Gap notices"; pacing, "Pauses".
+//! Tells the sender of a message which relays it passed, that this node is back, what is missing, or that it has to wait,
+//! and tells a recipient which numbers were skipped.
+//! Spec: content, "Path receipt"; custody, "Coming back"; order, "Gap notices" and "Skip notices"; pacing, "Pauses".
 
-use crate::api::Command;
+use crate::api::{Command, SkipNotice};
 use crate::concern::{ContentPattern, Inputs};
 use crate::context::{Step, Trace};
 use crate::crypto::Suite;
@@ -21,6 +22,7 @@ use crate::wire::{self, Class, ContentKind, MAX_TRACE_LEN, MessageId, Reference}
 const PATH: &[u8] = b"path";
 const GAP: &[u8] = b"gap:";
 const SLOW: &[u8] = b"slow";
+const SKIP: &[u8] = b"skip";
 /// A gap notice is of no use once the recipient has stopped waiting.
 const GAP_LIFETIME: Span = Span::from_secs(5);
 const MAX_GAP_NOTICES: usize = 16;
@@ -47,12 +49,19 @@ impl<K: Keys, C: Suite> Inputs<World<'_, K, C>> for notices::Store {
             kind: ContentKind::Pad,
             prefix: SLOW,
         },
+        ContentPattern {
+            kind: ContentKind::Pad,
+            prefix: SKIP,
+        },
     ];
 
     fn command(world: &mut World<'_, K, C>, command: &Command<'_>) -> Option<Step> {
         if let Command::Pause(to, seconds) = *command {
             report_pause(world, to, seconds);
             return Some(Ok(None));
+        }
+        if let Command::ReportSkip(to, skip) = command {
+            return Some(report_skip(world, *to, skip));
         }
         let Command::ReportGap {
             from,
@@ -73,6 +82,7 @@ impl<K: Keys, C: Suite> Inputs<World<'_, K, C>> for notices::Store {
         }
         on_gap_notice(world, receipt, pad);
         on_pause_notice(world, receipt, pad);
+        on_skip_notice(world, receipt, pad);
         if pad == BACK {
             let (sender, now) = (receipt.contact.handle, world.cx.now);
             if let Some(mut queue) = flow::queue(world, Lane::ordinary(receipt.contact)) {
@@ -142,6 +152,47 @@ fn report_gap<K: Keys, C: Suite>(
         purpose: Purpose::Protocol,
     };
     world.post(notice).map(|_| None)
+}
+
+/// Spec ORD-11.
+fn report_skip<K: Keys, C: Suite>(
+    world: &mut World<'_, K, C>,
+    to: PublicKey,
+    skip: &SkipNotice,
+) -> Step {
+    let (outbox, contacts) = (&world.delivery.outbox, &world.session.contacts);
+    // A sleeping device keeps no order, and pays for each byte.
+    let sleeps = (contacts.find(&to)).is_some_and(|at| crate::flow::calls_in(contacts, at));
+    // In a crowded outbox it must not take the application's room for long, so it does not go to holders.
+    let (class, lifetime) = if outbox.len() < outbox.capacity() / 2 {
+        (Class::Normal, world.cx.config.max_lifetime())
+    } else {
+        (Class::Control, LIFETIME)
+    };
+    if sleeps || !has_room_for_notice(world, &to) {
+        return Ok(None);
+    }
+    let mut body = heapless::Vec::<u8, MAX_LEN>::new();
+    for part in [SKIP, skip] {
+        let _fits = body.extend_from_slice(part);
+    }
+    let notice = Post {
+        to,
+        kind: ContentKind::Pad,
+        body: &body,
+        class,
+        trace: false,
+        lifetime,
+        purpose: Purpose::Protocol,
+    };
+    world.post(notice).map(|_| None)
+}
+
+fn on_skip_notice<K, C>(world: &World<'_, K, C>, receipt: &Receipt, pad: &[u8]) -> Option<()> {
+    let skip = pad.strip_prefix(SKIP)?.try_into().ok()?;
+    let sender = world.session.contacts.get(receipt.contact)?;
+    ports::admission(world)?.note_skip(&sender.key, skip);
+    Some(())
 }
 
 /// Spec PAC-5, PAC-6.

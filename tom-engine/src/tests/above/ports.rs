@@ -282,3 +282,48 @@ fn a_frame_for_a_session_waits_for_one_and_is_ignored_without_its_flag() {
     net.run(5);
     assert!(!net.has_reply(3, accepting));
 }
+
+// Covers: PRT-7, ORD-3
+#[test]
+fn a_short_restart_under_steady_traffic_keeps_a_ports_order() {
+    for away_ms in [2_500, 4_000, 7_000] {
+        let mut net = star([1, 3]);
+        net.open_port("orders");
+        let (back, mut read) = (50 + away_ms / 40, Vec::new());
+        for number in 0..400 {
+            if number == 50 {
+                read = net.host(3).numbers();
+                net.stop(3);
+            } else if number == back {
+                net.start_end(3);
+            }
+            net.send_on(1, "orders", &numbered(number, 8)).unwrap();
+            net.run_while(Span::from_millis(40), |_| true);
+        }
+        net.run(5);
+        read.extend(net.host(3).numbers());
+        assert_eq!(read, Vec::from_iter(0..400), "away for {away_ms} ms");
+    }
+}
+
+// Covers: PRT-7
+#[test]
+fn the_message_that_closes_a_gap_has_room_in_a_full_share() {
+    let mut net = star([1, 3]);
+    net.open_port("orders");
+    net.send_on(1, "orders", b"hello").unwrap();
+    net.run(1);
+    net.send_on(1, "orders", &numbered(0, 8)).unwrap();
+    // Its first copies are lost, while all the later messages get through.
+    net.mtu = 400;
+    net.send_on(1, "orders", &numbered(1, 800)).unwrap();
+    for number in 2..100 {
+        net.send_on(1, "orders", &numbered(number, 8)).unwrap();
+        net.run_while(Span::from_millis(5), |_| true);
+    }
+    net.run(1);
+    assert_eq!(net.host(3).numbers(), [0]);
+    net.mtu = usize::MAX;
+    net.run(30);
+    assert_in_order(net.host(3), 100);
+}
