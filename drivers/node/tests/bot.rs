@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::common::{tom, wait_for, wait_for_link};
+use crate::common::{status, tom, wait_for, wait_for_link};
 use crate::services::{Person, Running, is_running, pair};
 
 fn bot(owner: &Person, args: &[&str]) -> Running {
@@ -118,6 +118,20 @@ fn a_program_that_is_missing_ends_the_bot_and_loses_no_message() {
         "cannot run /no/such",
     );
     assert_eq!(ben.start(&["listen"]).next().unwrap()["text"], "kept");
+}
+
+// Covers: PRT-18
+#[test]
+fn two_bots_stop_answering_each_other() {
+    let (ann, ben) = pair();
+    let (anns, bens) = (bot(&ann, &[]), bot(&ben, &[]));
+    ann.ok(&["send", "--wait", "60", "ben", "ping"]);
+    assert_eq!(bens.next().unwrap()["outcome"], "answered");
+    let outcome = &anns.next().unwrap()["outcome"];
+    assert_eq!(outcome, "no answer: it is automatic itself");
+    // An answer of Ann's bot would have come before this.
+    ann.ok(&["send", "--wait", "60", "ben", "last"]);
+    assert_eq!(status(&ann.dir)["counters"]["sent"], 2);
 }
 
 #[test]

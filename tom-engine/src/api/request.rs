@@ -19,7 +19,7 @@ requests! {
         [/** Whether to ask relays to name themselves. The request `path` lists them once the message is proven. */ trace: bool],
         [/** The name of the recipient's port, which has to be open. */ port: Option<String>],
         [/** Whether both ends keep their IP addresses from each other. */ quiet: bool],
-        [/** Whether a program sends this unasked, as a bot does. The recipient then does not become a contact. */ automatic: bool],
+        [/** Whether a program sends this unasked, as a bot does. The recipient then does not become a contact, and a bot there does not answer. */ automatic: bool],
         [/** Whether the message waits, and may expire, rather than leave without hybrid encryption. */ require_hybrid: bool],
         [/** For how many milliseconds to wait for room in the outbox. Messages that wait for the same port of one recipient are accepted in order. Default: 0. */ wait_ms: u32],
         ..invites

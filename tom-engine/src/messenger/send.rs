@@ -3,8 +3,8 @@
 use tom_core::api::{Command, Outgoing};
 use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::Keys;
-use tom_core::wire::MessageId;
 use tom_core::wire::port::PortHeader;
+use tom_core::wire::{Class, MessageId};
 
 use super::{Caller, Messenger, Submission};
 use crate::Port;
@@ -64,6 +64,9 @@ impl<K: Keys> Messenger<K> {
         if has_reply {
             self.base.outputs.check_room_for_reply(Change::Mail)?;
         }
+        // Spec PRT-18.
+        let class = submission.is_automatic.then_some(Class::Bulk);
+        let message = message.class(class.unwrap_or(message.class));
         let id = self.send(submission.port, submission.is_quiet, message)?;
         if !submission.is_quiet {
             self.note_written_to(message.to);

@@ -1188,7 +1188,7 @@ class _SubmitRequest(TypedDict):
 class SubmitRequest(_SubmitRequest, TypedDict, total=False):
     """Puts a message into the outbox, or fails if the outbox is still full after `wait_ms`. Events report its
     progress."""
-    automatic: bool  # Whether a program sends this unasked, as a bot does. The recipient then does not become a contact.
+    automatic: bool  # Whether a program sends this unasked, as a bot does. The recipient then does not become a contact, and a bot there does not answer.
     life_s: int | None  # The message's lifetime in seconds, from 1 to 86,100. Default: 86,100.
     port: str | None  # The name of the recipient's port, which has to be open.
     quiet: bool  # Whether both ends keep their IP addresses from each other.

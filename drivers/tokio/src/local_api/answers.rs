@@ -92,6 +92,8 @@ answers! {
         direct: bool,
         in_session: bool,
         late: bool,
+        #[serde(skip_serializing_if = "core::ops::Not::not")]
+        automatic: bool,
         protection: String,
         /// The address that handed it over.
         neighbour: String,

@@ -100,6 +100,7 @@ impl MessageAnswers {
         let written = written.and_then(|time| jiff::Timestamp::try_from(time).ok());
         let [from, neighbour] = &mut self.0;
         let message = answers::Message {
+            automatic: message.class == tom_core::wire::Class::Bulk,
             declared: message.relays().map(hop).collect(),
             direct: message.neighbour == message.from,
             from: text(from, message.from),

@@ -69,6 +69,15 @@ pub(super) async fn answer(
     if output.is_empty() {
         return Ok(Outcome::handled("no answer: the command printed nothing"));
     }
+    // Two bots would answer each other for ever. Spec PRT-18.
+    if message.automatic {
+        let text = "no answer: it is automatic itself";
+        return Ok(if outcome.is_handled {
+            Outcome::handled(text)
+        } else {
+            outcome
+        });
+    }
     Ok(match submit(host, to, output).await? {
         None => outcome,
         // The command has done its work, and must not do it again.

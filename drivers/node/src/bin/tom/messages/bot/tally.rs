@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Otherwise two bots would answer each other as fast as they can.
+/// Otherwise a program that answers everything would keep the bot busy.
 const ANSWERS_A_MINUTE: u32 = 60;
 const MINUTE: Duration = Duration::from_secs(60);
 /// The most senders whose answers are counted.
