@@ -214,7 +214,7 @@ def traceability(found):
 def what_holds() -> None:
     section = (SPEC / "src/security.md").read_text().split("## What holds")[1].split("\n## ")[0]
     models = {path.stem for path in (SPEC / "models").glob("*/*")}
-    folders = ["tom-core/tests", "tom-engine/src", "drivers/tokio/src", "drivers/node/src"]
+    folders = ["tom-core/tests", "tom-engine/src", "drivers/store/src", "drivers/tokio/src", "drivers/node/src"]
     code = "".join(path.read_text() for folder in folders for path in (ROOT / folder).rglob("*.rs"))
     for row in re.findall(r"^\| .*", section, re.MULTILINE)[1:]:
         cells = row.strip("| ").split("|")

@@ -118,6 +118,26 @@ impl Error {
     }
 }
 
+impl From<tom_store::Error> for Error {
+    fn from(error: tom_store::Error) -> Self {
+        match error {
+            tom_store::Error::Host(error) => Self::Host(error),
+            tom_store::Error::Store {
+                path,
+                code,
+                what,
+                remedy,
+            } => Self::Store {
+                path,
+                code,
+                what,
+                remedy,
+            },
+            tom_store::Error::StoreInUse(path) => Self::StoreInUse(path),
+        }
+    }
+}
+
 impl From<RequestError> for Error {
     #[expect(
         clippy::wildcard_enum_match_arm,

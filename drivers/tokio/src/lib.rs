@@ -22,12 +22,10 @@
 // | `bootstrap` | the files, the multicast and the DHT by which a node gets its first link |
 // | `address` | its candidates, port mappings and NAT64 |
 // | `names` | names for people: yours, and those they claim |
-// | `store` | what survives the process |
-// | `folder` | the files of a data folder, and its lock |
+// | `store` | reads what a stopped node has left in its `tom-store` |
 // | `pump` | the one task that drives the engine |
 // | `media` | what links run over: QUIC, Noise, or both |
 // | `proxy` | the address of a SOCKS proxy |
-// | `flavour` | what a build for routers leaves out |
 // | `tape` | the flight recorder |
 // | `local_api` | the server of the local API, and the lines of its client |
 // | `conversation` | the model behind `tom chat` and `tom ui` |
@@ -44,14 +42,9 @@ mod client;
 pub mod conversation;
 mod error;
 mod event;
-#[doc(hidden)]
-pub mod flavour;
-#[doc(hidden)]
-pub mod folder;
 #[cfg(feature = "local-api")]
 #[doc(hidden)]
 pub mod local_api;
-mod lock;
 mod media;
 mod message;
 #[cfg(feature = "names")]
@@ -104,3 +97,6 @@ pub use tom_host::{
 pub use tom_quinn::Config as TransportConfig;
 #[cfg(feature = "radio")]
 pub use tom_radio::rnode::{RNodeError, RNodeSettings};
+use tom_store::lock;
+#[doc(hidden)]
+pub use tom_store::{flavour, folder};

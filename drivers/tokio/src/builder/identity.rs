@@ -1,7 +1,5 @@
 //! Finds a node's identity, and sees to it that no second node runs with the same.
 
-use std::fs::File;
-use std::io;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -10,7 +8,7 @@ use tom_host::{Identity, data_dir};
 
 use super::Builder;
 use crate::bootstrap::port;
-use crate::lock::Locked;
+pub(crate) use crate::lock::IdentityLock;
 use crate::{Error, Peer};
 
 const FILE: &str = "identity";
@@ -20,34 +18,8 @@ const LOCK_PAUSE: Duration = Duration::from_millis(20);
 /// The most copies of one program that run beside each other without naming their data directories.
 const MAX_COPIES: u32 = 64;
 
-/// An identity is in use until this is dropped.
-#[derive(Debug, Default)]
-pub(crate) struct IdentityLock {
-    _locks: Vec<Locked>,
-}
-
-/// An exclusive lock needs a file that is open for writing on NFS, and keeps others from reading on SMB and Windows. So it
-/// has a file of its own.
-fn open_lock_file(identity: &Path) -> io::Result<File> {
-    let path = tom_host::beside(identity, ".lock");
-    tom_host::new_private(&path).or_else(|_| File::options().write(true).open(&path))
-}
-
-/// An identity that cannot be opened is not locked.
 pub(crate) fn try_lock(path: &Path) -> Result<IdentityLock, Error> {
-    let Ok(identity) = File::open(path) else {
-        return Ok(IdentityLock::default());
-    };
-    // A node whose directory is read-only locks the identity itself, as may one that still runs from before an upgrade.
-    let attempts = match open_lock_file(path) {
-        Ok(file) => vec![Locked::new(file), Locked::shared(identity)],
-        Err(_) if cfg!(windows) => vec![Locked::shared(identity)],
-        Err(_) => vec![Locked::new(identity)],
-    };
-    match attempts.into_iter().collect() {
-        Some(locks) => Ok(IdentityLock { _locks: locks }),
-        None => Err(Error::IdentityInUse(path.to_owned())),
-    }
+    IdentityLock::take(path).ok_or_else(|| Error::IdentityInUse(path.to_owned()))
 }
 
 /// Whether a node runs with the identity in this data directory.

@@ -239,3 +239,14 @@ fn an_edit_between_two_names_stays_even_without_its_last_line_break() {
         assert_eq!((book.get("Ann"), book.get("ann")), (Some(one), None));
     }
 }
+
+#[test]
+#[cfg(unix)]
+fn a_name_is_written_while_a_script_locks_the_folder() {
+    let place = Place::new("turn-script");
+    let script = std::fs::File::open(place.path().with_file_name(".")).unwrap();
+    script.lock().unwrap();
+    let ben = crate::Identity::from_seed([1; 32]).address();
+    Names::open(place.path()).unwrap().set("ben", ben).unwrap();
+    assert_eq!(Names::open(place.path()).unwrap().get("ben"), Some(ben));
+}

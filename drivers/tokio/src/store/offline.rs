@@ -10,22 +10,10 @@ use tom_engine::api::{Reply, Request, RequestError, reply, request};
 use tom_engine::{Output, Setup, StoreKey};
 use tom_host::{Identity, clock, seed};
 
-use super::damage::Damage;
-use super::decisions::{Records, read_exported};
-use super::files::{Files, Location};
-use super::repair::is_gone;
-use super::{Store, clock as store_clock, in_order};
+use super::Snapshot;
 use crate::error::Error;
 use crate::media::Engine;
 use crate::status::Waiting;
-
-/// Whether there is a store to read. The loss of one is logged.
-pub(crate) fn exists(path: &Path) -> bool {
-    if is_gone(path) {
-        tracing::warn!("the store {} {}", path.display(), Damage::Missing);
-    }
-    path.exists()
-}
 
 pub(crate) fn outbox(
     path: &Path,
@@ -33,7 +21,7 @@ pub(crate) fn outbox(
     capacities: Capacities,
 ) -> Result<Vec<Waiting>, Error> {
     let is_mail = |key: StoreKey| key.0[0] == RecordKind::Outbox.code() || key.is_spooled();
-    let records = read(&Location::as_found(path, identity.address()))?;
+    let records = Snapshot::of_store(path, identity.address())?;
     let mut engine = restore(records, identity, capacities, is_mail)?;
     Ok(Waiting::all(&mut engine))
 }
@@ -45,7 +33,7 @@ pub(crate) fn answer(
     capacities: Capacities,
     request: Request,
 ) -> Result<Reply, Error> {
-    let records = read(&Location::as_found(path, identity.address()))?;
+    let records = Snapshot::of_store(path, identity.address())?;
     let mut engine = restore(records, identity, capacities, StoreKey::is_above)?;
     ask(&mut engine, request)
 }
@@ -62,7 +50,7 @@ pub fn sign_retirement(
     mut named: Vec<PublicKey>,
 ) -> Result<(reply::Retirement, Vec<PublicKey>), Error> {
     let malformed = || Error::Settings("the backup's decisions are malformed".into());
-    let records = read_exported(decisions).ok_or_else(malformed)?;
+    let records = Snapshot::of_decisions(decisions).ok_or_else(malformed)?;
     let mut engine = restore(records, identity, Capacities::phone(), StoreKey::is_above)?;
     engine.admit_only_contacts(Some(named.clone()));
     let signed = ask(&mut engine, request::SignRetirement::new().into())?;
@@ -89,37 +77,20 @@ fn ask(engine: &mut Engine, request: Request) -> Result<Reply, Error> {
 }
 
 fn restore(
-    records: Records,
+    records: Snapshot,
     identity: Identity,
     capacities: Capacities,
     is_needed: fn(StoreKey) -> bool,
 ) -> Result<Engine, Error> {
-    let then = store_clock::reading(&records).now();
     let mut setup = Setup::native();
     // It only reads, so it needs no network and asks for no keys.
     setup.settings = Settings::default().durable(true);
     setup.capacities = capacities;
     setup.allocates_on_demand = true;
     let now = clock::now();
-    let unix_ms = then.as_secs().saturating_mul(1_000);
+    let unix_ms = records.time.as_secs().saturating_mul(1_000);
     let started = setup.start(identity, &seed()?, now, unix_ms);
     let mut engine = started.map_err(|why| Error::Settings(format!("{why:?}")))?;
-    for (key, kept) in in_order(records, then) {
-        if is_needed(StoreKey(key)) {
-            let _not_listed = kept.restore(&mut engine, StoreKey(key), now, then);
-            while engine.poll().is_some() {}
-        }
-    }
+    records.restore(&mut engine, now, is_needed);
     Ok(engine)
-}
-
-/// Changes nothing, unless the store has to be repaired or converted before it can be read.
-fn read(location: &Location) -> Result<Records, Error> {
-    if let Some(records) = Files::peek(location) {
-        return Ok(records);
-    }
-    let (mut store, _) = Store::open_at(location.clone(), || {})?;
-    store.keep_put_back();
-    drop(store);
-    Files::open(location)?.read()
 }

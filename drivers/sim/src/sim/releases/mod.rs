@@ -1,7 +1,7 @@
 //! Starts nodes from the records that earlier releases have written.
 //!
 //! The JSON files have the contents of `checks/compat/data/stores/RELEASE/killed.tar.zst`: four nodes that were killed
-//! with sessions, unread mail, unproven mail and mail in custody. `drivers/tokio/src/store/upgrade/exported.rs` writes them.
+//! with sessions, unread mail, unproven mail and mail in custody. `drivers/store/src/store/upgrade/exported.rs` writes them.
 
 use serde::{Deserialize, Serialize};
 use tom_core::api::Outgoing;

@@ -26,7 +26,7 @@ const LONGEST_PAUSE: Span = Span::from_secs(5);
 const IDLE: Span = Span::from_millis(20);
 
 /// A key, and its record if there is one.
-pub(crate) type Loaded = (Key, Option<Vec<u8>>);
+pub type Loaded = (Key, Option<Vec<u8>>);
 
 /// What the pump has to hear.
 #[derive(Default)]

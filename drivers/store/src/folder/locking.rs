@@ -14,8 +14,7 @@ use zeroize::Zeroizing;
 
 use super::identity::{FILE as IDENTITY, LockedIdentity, PassphraseKey, Secrets};
 use super::{SEALED_FILES, sealed, upgrade};
-use crate::builder::identity::{IdentityLock, try_lock};
-use crate::lock::Locked;
+use crate::lock::{IdentityLock, Locked};
 use crate::store::binding::{self, Form};
 use crate::store::disk;
 use crate::{Address, Error};
@@ -115,7 +114,7 @@ struct Exclusive {
 impl Exclusive {
     fn take(dir: &Path) -> Result<Self, LockError> {
         let in_use = || LockError::InUse(dir.into());
-        let identity = try_lock(&dir.join(IDENTITY)).map_err(|_| in_use())?;
+        let identity = IdentityLock::take(&dir.join(IDENTITY)).ok_or_else(in_use)?;
         let history = match disk::open(&dir.join(HISTORY_LOCK)) {
             Ok(file) => Some(Locked::new(file).ok_or_else(in_use)?),
             Err(_) => None,

@@ -64,19 +64,6 @@ mod tests {
     }
 
     #[test]
-    #[cfg(feature = "names")]
-    fn a_name_is_written_while_a_script_locks_the_folder() {
-        use crate::{Identity, names::Names};
-
-        let place = Place::new("turn-script");
-        let script = folder_of(&place);
-        script.lock().unwrap();
-        let ben = Identity::from_seed([1; 32]).address();
-        Names::open(place.path()).unwrap().set("ben", ben).unwrap();
-        assert_eq!(Names::open(place.path()).unwrap().get("ben"), Some(ben));
-    }
-
-    #[test]
     fn a_turn_keeps_out_the_writers_of_this_release_and_of_the_last() {
         let place = Place::new("turn-others");
         let _turn = take_turn(place.path()).unwrap();

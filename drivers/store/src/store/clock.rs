@@ -140,18 +140,18 @@ impl Store {
     }
 
     /// The time that stored records have certainly reached. `None` if the store has no reading.
-    pub(crate) fn confirmed_time(&self) -> Option<UnixTime> {
+    pub fn confirmed_time(&self) -> Option<UnixTime> {
         self.confirmed.reading.map(|_| self.confirmed.now())
     }
 
     /// Whether the machine has restarted since the reading was written.
-    pub(crate) fn is_of_earlier_boot(&self) -> bool {
+    pub fn is_of_earlier_boot(&self) -> bool {
         let reading = self.confirmed.reading;
         reading.is_some_and(|reading| reading.continued().is_none())
     }
 
     /// The engine uses the time `unix` from now on, and deletes by `confirmed`.
-    pub(crate) fn set_times(&mut self, unix: UnixTime, confirmed: UnixTime) {
+    pub fn set_times(&mut self, unix: UnixTime, confirmed: UnixTime) {
         let unconfirmed = unix.as_secs().saturating_sub(confirmed.as_secs());
         if unconfirmed != self.confirmed.unconfirmed {
             self.confirmed.unconfirmed = unconfirmed;

@@ -110,7 +110,8 @@ pub fn encode<'a>(path: &Path, text: &'a str) -> io::Result<Cow<'a, str>> {
 }
 
 /// The identity in this file, if it is locked and this process has opened it.
-pub(crate) fn opened_identity(path: &Path) -> Option<Identity> {
+#[must_use]
+pub fn opened_identity(path: &Path) -> Option<Identity> {
     if ROUTER {
         return None;
     }
