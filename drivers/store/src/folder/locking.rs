@@ -16,7 +16,7 @@ use super::identity::{FILE as IDENTITY, LockedIdentity, PassphraseKey, Secrets};
 use super::{SEALED_FILES, sealed, upgrade};
 use crate::lock::{IdentityLock, Locked};
 use crate::store::binding::{self, Form};
-use crate::store::disk;
+use crate::store::disk::real as disk;
 use crate::{Address, Error};
 
 const SETTINGS: &str = "config.toml";

@@ -3,8 +3,8 @@
 //! So locking is a renewal: it is as safe against a power cut, and no key that was ever on the disk opens later
 //! records.
 
+use std::io;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
 use tom_core::crypto::{Key, Suite, Tom1};
 use tom_core::identity::PublicKey;
@@ -17,6 +17,7 @@ use super::files::{Files, Location, PUT_BACK};
 use super::keys::Keys;
 use super::log::aside;
 use super::log::head::{Condition, Head};
+use super::machine;
 use super::record::Kept;
 use super::refusal::failed;
 use super::upgrade;
@@ -39,7 +40,10 @@ pub(super) struct Binding {
 impl Binding {
     /// Fails if the store's folder is locked, and this process has not opened it.
     pub(super) fn of(store: &Path) -> io::Result<Self> {
-        let secret = crate::folder::store_secret(store)?;
+        let secret = match machine::lent() {
+            Some(machine) => machine.secret(),
+            None => crate::folder::store_secret(store)?,
+        };
         Ok(Self { secret })
     }
 
@@ -87,7 +91,7 @@ pub(crate) fn has_form(store: &Path, owner: &PublicKey, form: Form) -> bool {
             Ok(Condition::Damaged | Condition::Foreign | Condition::Unknown) => false,
             Err(error) => error.kind() == io::ErrorKind::NotFound,
         };
-        fits && !aside(path).exists()
+        fits && !disk::exists(&aside(path))
     };
     let second = SecondCopy::beside(store, owner);
     is_under(store, &Keys::stored(store).unwrap_or_default())
@@ -98,7 +102,7 @@ pub(crate) fn has_form(store: &Path, owner: &PublicKey, form: Form) -> bool {
 pub(crate) fn plain_files(store: &Path, owner: &PublicKey) -> Vec<PathBuf> {
     let mut keys = Keys::stored(store).unwrap_or_default();
     keys.push(*owner.as_bytes());
-    let is_plain = |file: fs::File| {
+    let is_plain = |file: disk::File| {
         Head::read(&file).is_ok_and(|head| keys.iter().any(|key| Cipher::id_of(key) == head.key))
     };
     let mut paths = vec![

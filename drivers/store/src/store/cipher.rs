@@ -4,7 +4,8 @@ use std::io;
 
 use chacha20::{R20, hchacha};
 use tom_core::crypto::{Key, Suite, Tom1};
-use tom_host::random;
+
+use super::machine::random;
 
 /// Random, so that two copies of a store that go on under one key never use a nonce twice.
 const NONCE: usize = 24;
@@ -43,7 +44,7 @@ impl Cipher {
 
     /// Appends the nonce, the ciphertext and the tag.
     pub(crate) fn seal(&self, associated: &[u8], text: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
-        let nonce: [u8; NONCE] = random().map_err(io::Error::other)?;
+        let nonce: [u8; NONCE] = random()?;
         out.extend_from_slice(&nonce);
         let start = out.len();
         out.extend_from_slice(text);

@@ -6,9 +6,9 @@ mod boot;
 use tom_core::api::RecordKind;
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_engine::sorted::LargeMap;
-use tom_host::clock;
 
 use super::Store;
+use super::machine::clock;
 use super::record::{Kept, Key};
 
 /// The key of the clock's record. Other keys begin with an engine record kind, or 0.

@@ -1,130 +1,120 @@
-//! What the store asks of the file system. The tests fill the disk, make it fail, and cut the power at each sync.
+//! What the store asks of its [machine](super::machine)'s file system.
 
 use std::fs;
 use std::io;
 use std::path::Path;
 
-#[cfg(all(test, unix))]
+use super::machine::lent;
+use real::RealFile;
+
+#[cfg(test)]
 mod faults;
 #[cfg(all(test, unix))]
 mod power_cuts;
+pub(crate) mod real;
 
-pub(crate) fn open(path: &Path) -> io::Result<fs::File> {
-    fs::OpenOptions::new().read(true).write(true).open(path)
+pub(super) type File = Box<dyn OpenFile>;
+
+pub(super) trait OpenFile: Send {
+    fn len(&self) -> io::Result<u64>;
+    fn set_len(&self, len: u64) -> io::Result<()>;
+    /// Fills the buffer, unless the file ends before. Returns the number of bytes.
+    fn read_at(&self, at: u64, buffer: &mut [u8]) -> io::Result<usize>;
+    fn write_at(&self, at: u64, bytes: &[u8]) -> io::Result<()>;
+    /// Makes its contents and length durable.
+    fn sync(&self) -> io::Result<()>;
+    /// The free bytes on its disk, if the system tells.
+    fn free(&self) -> Option<u64>;
 }
 
-pub(super) fn open_to_read(path: &Path) -> io::Result<fs::File> {
-    fs::File::open(path)
+/// What a path leads to.
+pub(super) struct About {
+    pub(super) is_file: bool,
+    pub(super) is_private: bool,
+}
+
+pub(super) fn about(path: &Path) -> io::Result<About> {
+    match lent() {
+        Some(machine) => machine.mark_of(path).map(|_| About {
+            is_file: true,
+            is_private: true,
+        }),
+        None => fs::metadata(path).map(|about| About {
+            is_file: about.is_file(),
+            is_private: tom_host::is_private(&about),
+        }),
+    }
+}
+
+pub(super) fn exists(path: &Path) -> bool {
+    about(path).is_ok()
+}
+
+pub(super) fn is_file(path: &Path) -> bool {
+    about(path).is_ok_and(|about| about.is_file)
+}
+
+/// Whether there is certainly nothing, not even a symlink.
+pub(super) fn is_missing(path: &Path) -> bool {
+    match lent() {
+        Some(_) => !exists(path),
+        None => fs::symlink_metadata(path).is_err_and(|it| it.kind() == io::ErrorKind::NotFound),
+    }
+}
+
+pub(super) fn open(path: &Path) -> io::Result<File> {
+    match lent() {
+        Some(machine) => machine.open(path, true),
+        None => real::open(path).map(RealFile::plain),
+    }
+}
+
+pub(super) fn open_to_read(path: &Path) -> io::Result<File> {
+    match lent() {
+        Some(machine) => machine.open(path, false),
+        None => fs::File::open(path).map(RealFile::plain),
+    }
 }
 
 /// Makes a file that only its owner can read.
-pub(super) fn create(path: &Path) -> io::Result<fs::File> {
-    tom_host::new_private(path)?;
-    open(path)
+pub(super) fn create(path: &Path) -> io::Result<File> {
+    match lent() {
+        Some(machine) => machine.create(path),
+        None => {
+            tom_host::new_private(path)?;
+            open(path)
+        }
+    }
 }
 
 pub(super) fn rename(from: &Path, to: &Path) -> io::Result<()> {
-    #[cfg(all(test, unix))]
-    faults::at_change()?;
-    fs::rename(from, to)
+    match lent() {
+        Some(machine) => machine.rename(from, to),
+        None => fs::rename(from, to),
+    }
 }
 
 pub(super) fn remove(path: &Path) -> io::Result<()> {
-    fs::remove_file(path)
-}
-
-pub(super) fn len(file: &fs::File) -> io::Result<u64> {
-    Ok(file.metadata()?.len())
-}
-
-pub(super) fn set_len(file: &fs::File, len: u64) -> io::Result<()> {
-    #[cfg(all(test, unix))]
-    faults::at_change()?;
-    file.set_len(len)
-}
-
-/// Fills the buffer, unless the file ends before. Returns the number of bytes.
-pub(super) fn read_at(file: &fs::File, at: u64, buffer: &mut [u8]) -> io::Result<usize> {
-    #[cfg(all(test, unix))]
-    faults::at_read()?;
-    let mut len = 0;
-    while len < buffer.len() {
-        match read_some(file, at + len as u64, &mut buffer[len..]) {
-            Ok(0) => break,
-            Ok(read) => len += read,
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) => return Err(error),
-        }
+    match lent() {
+        Some(machine) => machine.remove(path),
+        None => fs::remove_file(path),
     }
-    Ok(len)
-}
-
-#[cfg(unix)]
-fn read_some(file: &fs::File, at: u64, buffer: &mut [u8]) -> io::Result<usize> {
-    std::os::unix::fs::FileExt::read_at(file, buffer, at)
-}
-
-#[cfg(not(unix))]
-fn read_some(mut file: &fs::File, at: u64, buffer: &mut [u8]) -> io::Result<usize> {
-    use std::io::{Read, Seek, SeekFrom};
-    file.seek(SeekFrom::Start(at))?;
-    file.read(buffer)
-}
-
-#[cfg(unix)]
-pub(super) fn write_at(file: &fs::File, at: u64, bytes: &[u8]) -> io::Result<()> {
-    #[cfg(test)]
-    faults::at_write(file, at, bytes)?;
-    std::os::unix::fs::FileExt::write_all_at(file, bytes, at)
-}
-
-#[cfg(not(unix))]
-pub(super) fn write_at(mut file: &fs::File, at: u64, bytes: &[u8]) -> io::Result<()> {
-    use std::io::{Seek, SeekFrom, Write};
-    file.seek(SeekFrom::Start(at))?;
-    file.write_all(bytes)
-}
-
-/// Makes a file's contents and length durable.
-pub(crate) fn sync(file: &fs::File) -> io::Result<()> {
-    #[cfg(all(test, unix))]
-    {
-        faults::at_change()?;
-        power_cuts::at_sync(Some(file));
-    }
-    tom_host::sync_data(file)
 }
 
 /// Makes the names in a file's directory durable.
-pub(crate) fn sync_dir(path: &Path) -> io::Result<()> {
-    #[cfg(all(test, unix))]
-    {
-        faults::at_change()?;
-        power_cuts::at_sync(None);
+pub(super) fn sync_dir(path: &Path) -> io::Result<()> {
+    match lent() {
+        Some(machine) => machine.sync_dir(),
+        None => real::sync_dir(path),
     }
-    tom_host::sync_dir(path)
 }
 
-/// The free bytes on a file's disk, if the system tells.
-#[cfg(unix)]
-pub(super) fn free(file: &fs::File) -> Option<u64> {
-    #[cfg(test)]
-    if let Some(free) = faults::free() {
-        return free;
-    }
-    let disk = rustix::fs::fstatvfs(file)
-        .ok()
-        .filter(|disk| disk.f_blocks > 0)?;
-    let is_root = rustix::process::geteuid().is_root();
-    Some(
-        disk.f_frsize
-            .saturating_mul(if is_root { disk.f_bfree } else { disk.f_bavail }),
-    )
-}
-
-#[cfg(not(unix))]
-pub(super) fn free(_file: &fs::File) -> Option<u64> {
-    None
+/// Makes the directory of a file, if that is missing.
+pub(super) fn make_dir_of(path: &Path) -> io::Result<()> {
+    let dir = path
+        .parent()
+        .filter(|dir| !dir.as_os_str().is_empty() && lent().is_none());
+    dir.map_or(Ok(()), tom_host::private_dir)
 }
 
 /// Whether room is all that is lacking.

@@ -13,7 +13,7 @@ use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
 use tom_engine::StoreKey;
 use tom_engine::sorted::LargeMap;
-use tom_host::{beside, is_private, private_dir};
+use tom_host::beside;
 
 use super::binding::Form;
 use super::cipher::Cipher;
@@ -22,6 +22,7 @@ use super::disk;
 use super::keys::Keys;
 use super::log::head::{self, Head, VERSION};
 use super::log::{self, Log, Salvage};
+use super::machine;
 use super::original::{is_same_file, mark_of};
 use super::record::{Change, Kept, Key};
 use super::refusal::{no_key, of_other_identity, open_to_others, refused, unreadable};
@@ -49,10 +50,7 @@ impl File {
     /// Opens or creates the store of `owner`.
     pub(super) fn open_or_make(path: &Path, owner: &PublicKey) -> Result<Self, Error> {
         let path = &resolve(path);
-        let is_there = || match fs::symlink_metadata(path) {
-            Err(error) => error.kind() != io::ErrorKind::NotFound,
-            Ok(_) => true,
-        };
+        let is_there = || !disk::is_missing(path);
         if is_there() {
             return Self::open(path, owner);
         }
@@ -63,8 +61,7 @@ impl File {
                 tom_host::remedy(&error),
             )
         };
-        let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty());
-        dir.map_or(Ok(()), private_dir).map_err(failed)?;
+        disk::make_dir_of(path).map_err(failed)?;
         let mut keys = patiently(|| Keys::open(path))?;
         // If two processes start at once, one creates the store and the other opens it.
         if is_there() {
@@ -82,7 +79,7 @@ impl File {
 
     fn try_open(path: &Path, owner: &PublicKey) -> Result<Self, Error> {
         // Create nothing beside a file that is not a store.
-        if !beside(path, ".key").exists() {
+        if !disk::exists(&beside(path, ".key")) {
             open_log(path, owner)?;
             return Err(no_key(path));
         }
@@ -221,8 +218,9 @@ pub(super) fn peek(path: &Path, owner: &PublicKey) -> Option<Log> {
 
 /// What is replaced is a symlink's target, not the symlink.
 pub(super) fn resolve(path: &Path) -> PathBuf {
-    let target = fs::canonicalize(path).ok().filter(|_| path.is_symlink());
-    target.unwrap_or_else(|| path.into())
+    let is_symlink = machine::lent().is_none() && path.is_symlink();
+    let target = is_symlink.then(|| fs::canonicalize(path).ok());
+    target.flatten().unwrap_or_else(|| path.into())
 }
 
 /// Replaces the store with a new file that holds these records under a new key.
@@ -270,20 +268,22 @@ pub(super) fn patiently<T>(mut attempt: impl FnMut() -> Result<T, Error>) -> Res
 }
 
 /// Refuses a file that others may read.
-pub(super) fn open_private(path: &Path) -> Result<fs::File, Error> {
+pub(super) fn check_privacy(path: &Path) -> Result<(), Error> {
     let failed = |error: io::Error| unreadable(path, &error);
-    if !is_private(&fs::metadata(path).map_err(failed)?) {
+    if !disk::about(path).map_err(failed)?.is_private {
         return Err(open_to_others(path));
     }
-    disk::open(path).map_err(failed)
+    Ok(())
 }
 
 /// Refuses a file that is not this identity's store.
-pub(super) fn open_log(path: &Path, owner: &PublicKey) -> Result<(fs::File, Head), Error> {
+pub(super) fn open_log(path: &Path, owner: &PublicKey) -> Result<(disk::File, Head), Error> {
     let failed = |error: io::Error| unreadable(path, &error);
-    let (file, mut magic) = (open_private(path)?, [0; head::MAGIC.len()]);
-    if file.metadata().map_err(failed)?.is_file() {
-        disk::read_at(&file, 0, &mut magic).map_err(failed)?;
+    check_privacy(path)?;
+    let file = disk::open(path).map_err(failed)?;
+    let mut magic = [0; head::MAGIC.len()];
+    if disk::is_file(path) {
+        file.read_at(0, &mut magic).map_err(failed)?;
     }
     if magic != *head::MAGIC {
         return Err(refused(

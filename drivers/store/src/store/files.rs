@@ -7,16 +7,17 @@ use std::path::{Path, PathBuf};
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
 use tom_engine::sorted::LargeMap;
-use tom_host::private_dir;
 
 use super::binding::Form;
 use super::damage::Damage;
 use super::decisions::{
     Decisions, GENERATION, Records, SecondCopy, doubt_grants, generation_record, is_decision,
 };
+use super::disk;
 use super::file::{self, File, patiently, resolve};
 use super::keys::Keys;
 use super::log::Log;
+use super::machine::clock;
 use super::record::{Change, Kept, Key};
 use super::refusal::{failed, unreadable};
 use super::repair::{INCOMPLETE, repair, replace_if_gone};
@@ -47,7 +48,7 @@ impl Location {
     /// With the store's own file only if that exists.
     pub(super) fn as_found(path: &Path, owner: PublicKey) -> Self {
         Self {
-            has_file: path.exists(),
+            has_file: disk::exists(path),
             ..Self::with_file(path, owner)
         }
     }
@@ -78,9 +79,7 @@ impl Files {
     pub(super) fn open(location: &Location) -> Result<Self, Error> {
         let Location { path, owner, .. } = location;
         if !location.has_file {
-            let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty());
-            let made = dir.map_or(Ok(()), private_dir);
-            made.map_err(|error| failed(path, &error))?;
+            disk::make_dir_of(path).map_err(|error| failed(path, &error))?;
             return Self::reopen(location);
         }
         let missing = replace_if_gone(path, owner)?;
@@ -306,7 +305,7 @@ impl Files {
     }
 
     fn time(&self) -> UnixTime {
-        self.file().map_or_else(tom_host::clock::unix, File::time)
+        self.file().map_or_else(clock::unix, File::time)
     }
 
     /// Seconds until a file holds data that was removed, was replaced or has expired.

@@ -5,12 +5,13 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-use tom_host::{beside, is_private, random};
+use tom_host::{beside, is_private};
 use zeroize::Zeroizing;
 
 use super::binding::{Binding, Form};
 use super::cipher::Cipher;
-use super::disk;
+use super::disk::{self, real::RealFile};
+use super::machine;
 use super::refusal::{self, refused};
 use crate::error::Error;
 use crate::lock::Locked;
@@ -23,7 +24,7 @@ const LEN: usize = MAGIC.len() + 2 * KEY;
 
 /// The open key file. Its lock protects the whole store.
 pub(super) struct Keys {
-    lock: Locked,
+    file: disk::File,
     bytes: Zeroizing<[u8; LEN]>,
     binding: Binding,
     /// The form of the file that the next key is for.
@@ -48,6 +49,31 @@ fn correct_one_byte(key: &mut [u8; KEY], id: &[u8], binding: &Binding) -> bool {
     false
 }
 
+/// Opens or makes the key file in `path`, and takes its lock.
+fn open_locked(store: &Path, path: &Path) -> Result<disk::File, Error> {
+    let failed = |error: io::Error| refusal::failed(path, &error);
+    let mut options = fs::OpenOptions::new();
+    options.read(true).write(true).create(true).truncate(false);
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    let is_new = fs::symlink_metadata(path).is_err();
+    let file = options.create_new(is_new).open(path);
+    let file = match file {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
+            return Err(Error::StoreInUse(store.into()));
+        }
+        file => file.map_err(failed)?,
+    };
+    if is_new {
+        tom_host::leave_to_owner(&file, path);
+    }
+    let lock = Locked::new(file).ok_or_else(|| Error::StoreInUse(store.into()))?;
+    if !is_private(&lock.file.metadata().map_err(failed)?) {
+        return Err(refusal::open_to_others(path));
+    }
+    Ok(Box::new(RealFile::Locked(lock)))
+}
+
 impl Keys {
     /// Opens the key file of a store, or makes an empty one.
     pub(super) fn open(store: &Path) -> Result<Self, Error> {
@@ -65,34 +91,20 @@ impl Keys {
         let path = beside(store, ".key");
         let failed = |error: io::Error| refusal::failed(&path, &error);
         let binding = Binding::of(store).map_err(|error| refusal::failed(store, &error))?;
-        let mut options = fs::OpenOptions::new();
-        options.read(true).write(true).create(true).truncate(false);
-        #[cfg(unix)]
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        let is_new = fs::symlink_metadata(&path).is_err();
-        let file = options.create_new(is_new).open(&path);
-        let file = match file {
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-                return Err(Error::StoreInUse(store.into()));
-            }
-            file => file.map_err(failed)?,
+        let file = match machine::lent() {
+            // Only one program runs there.
+            Some(_) if disk::exists(&path) => disk::open(&path).map_err(failed)?,
+            Some(_) => disk::create(&path).map_err(failed)?,
+            None => open_locked(store, &path)?,
         };
-        if is_new {
-            tom_host::leave_to_owner(&file, &path);
-        }
-        let lock = Locked::new(file).ok_or_else(|| Error::StoreInUse(store.into()))?;
-        let file = &lock.file;
-        if !is_private(&file.metadata().map_err(failed)?) {
-            return Err(refusal::open_to_others(&path));
-        }
         let mut bytes = Zeroizing::new([0; LEN]);
-        let len = disk::read_at(file, 0, &mut *bytes).map_err(failed)?;
+        let len = file.read_at(0, &mut *bytes).map_err(failed)?;
         // A power cut while it was made may leave zeros.
         let label = &bytes[..len.min(MAGIC.len())];
         let is_labelled = MAGIC.starts_with(label) || bytes.iter().all(|byte| *byte == 0);
         bytes[..MAGIC.len()].copy_from_slice(MAGIC);
         Ok(Self {
-            lock,
+            file,
             bytes,
             binding,
             form: Form::Locked,
@@ -105,7 +117,7 @@ impl Keys {
     pub(super) fn stored(store: &Path) -> io::Result<Zeroizing<Vec<[u8; KEY]>>> {
         let file = disk::open_to_read(&beside(store, ".key"))?;
         let mut bytes = Zeroizing::new([0; LEN]);
-        let len = disk::read_at(&file, 0, &mut *bytes)?;
+        let len = file.read_at(0, &mut *bytes)?;
         let (keys, _) = bytes.get(MAGIC.len()..len).unwrap_or_default().as_chunks();
         Ok(Zeroizing::new(keys.to_vec()))
     }
@@ -157,7 +169,7 @@ impl Keys {
 
     /// Adds a key beside the one in use.
     pub(super) fn add(&mut self) -> io::Result<Cipher> {
-        let new = Zeroizing::new(random::<KEY>().map_err(io::Error::other)?);
+        let new = Zeroizing::new(machine::random::<KEY>()?);
         let free = 1 - self.used;
         self.key(free).copy_from_slice(&*new);
         self.write()?;
@@ -177,7 +189,7 @@ impl Keys {
 
     /// All of it lies in one sector, which a disk writes whole or not at all.
     fn write(&mut self) -> io::Result<()> {
-        disk::write_at(&self.lock.file, 0, &*self.bytes)?;
-        disk::sync(&self.lock.file)
+        self.file.write_at(0, &*self.bytes)?;
+        self.file.sync()
     }
 }

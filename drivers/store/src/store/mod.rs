@@ -20,7 +20,8 @@
 //! | `file.rs` | the file: how it is opened, and renewed so that what was removed is gone |
 //! | `log/` | the log in it |
 //! | `record.rs`, `cipher.rs` | a record's bytes, and how they are encrypted |
-//! | `disk.rs` | the file system |
+//! | `machine.rs`, `disk.rs` | the computer that it runs on, and its file system |
+//! | `simulated/` | a computer in memory, whose disk gets into trouble |
 //! | `keys.rs` | the key file beside it |
 //! | `binding.rs` | the ciphers of a locked folder's store |
 //! | `upgrade/` | converts the formats of earlier releases |
@@ -39,6 +40,7 @@ mod health;
 mod keeper;
 mod keys;
 mod log;
+mod machine;
 mod mail;
 mod offline;
 mod original;
@@ -46,6 +48,7 @@ mod record;
 mod refusal;
 mod renewals;
 mod repair;
+pub mod simulated;
 mod upgrade;
 mod writer;
 
@@ -160,7 +163,7 @@ impl Store {
         let left = all.into_iter().filter_map(known).collect();
         let queue = Arc::new(Queue::new(wake));
         let writes = queue.clone();
-        let keeper = Keeper::new(files, location, tom_host::clock::now());
+        let keeper = Keeper::new(files, location, machine::clock::now());
         let health = keeper.health();
         let run = move || writes.write_all(keeper);
         let writer = std::thread::Builder::new()

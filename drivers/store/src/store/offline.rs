@@ -10,7 +10,7 @@ use super::damage::Damage;
 use super::decisions::{Records, read_exported};
 use super::files::{Files, Location};
 use super::repair::is_gone;
-use super::{Store, clock, in_order};
+use super::{Store, clock, disk, in_order};
 use crate::error::Error;
 
 /// Whether there is a store to read. The loss of one is logged.
@@ -19,7 +19,7 @@ pub fn exists(path: &Path) -> bool {
     if is_gone(path) {
         tracing::warn!("the store {} {}", path.display(), Damage::Missing);
     }
-    path.exists()
+    disk::exists(path)
 }
 
 /// The records of a store or of a backup, with their time.

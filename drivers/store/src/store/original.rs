@@ -56,6 +56,9 @@ const fn renumbers_inodes(_path: &Path) -> bool {
 }
 
 pub(super) fn mark_of(path: &Path) -> io::Result<Mark> {
+    if let Some(machine) = super::machine::lent() {
+        return machine.mark_of(path);
+    }
     let about = fs::metadata(path)?;
     let since_epoch = created(path, &about);
     #[cfg(unix)]

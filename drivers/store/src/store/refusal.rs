@@ -5,6 +5,7 @@ use std::path::Path;
 
 use tom_engine::api::Code;
 
+use super::disk;
 use crate::error::Error;
 
 pub(super) fn refused(path: &Path, what: impl Into<String>, remedy: impl Into<String>) -> Error {
@@ -76,7 +77,7 @@ pub(super) fn no_key(store: &Path) -> Error {
 
 /// The last resort, and what it costs.
 fn begin_anew(store: &Path) -> String {
-    let lost = if tom_host::beside(store, ".decisions").exists() {
+    let lost = if disk::exists(&tom_host::beside(store, ".decisions")) {
         "messages that waited in it are lost"
     } else {
         "messages that waited in it are lost, and so are any blocks, grants, ports and groups"

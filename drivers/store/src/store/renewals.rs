@@ -1,9 +1,9 @@
 //! When the store's files are written anew: to erase what was removed, to free its room, and to repair damage.
 
 use tom_core::time::{Instant, Span};
-use tom_host::clock;
 
 use super::files::{Files, Location};
+use super::machine::clock;
 
 /// Removed data is readable until the file is renewed. This is the minimum interval between renewals.
 /// A router spares its flash.

@@ -1,11 +1,10 @@
 //! Replaces a damaged store with one that has all that can still be read. Spec DRV-37, DRV-51.
 
-use std::fs;
 use std::io;
 use std::path::Path;
 
 use tom_core::identity::PublicKey;
-use tom_host::{beside, is_private};
+use tom_host::beside;
 
 use super::damage::Damage;
 use super::disk;
@@ -34,11 +33,8 @@ fn incomplete() -> io::Result<(Key, Kept)> {
 
 /// Whether there has been a store: its key is left. A first start that was interrupted leaves a new file too.
 pub(super) fn is_gone(path: &Path) -> bool {
-    let is_missing = |path: &Path| {
-        fs::symlink_metadata(path).is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
-    };
     let has_key = || Keys::stored(path).is_ok_and(|keys| keys.iter().any(|key| *key != [0; 32]));
-    is_missing(path) && is_missing(&aside(path)) && has_key()
+    disk::is_missing(path) && disk::is_missing(&aside(path)) && has_key()
 }
 
 /// Puts an empty store in the place of one that [is gone](is_gone).
@@ -59,8 +55,8 @@ pub(super) fn replace_if_gone(path: &Path, owner: &PublicKey) -> Result<Option<D
 
 /// `None`: the file is not this identity's store, or has another fault than damage. It is then left alone.
 pub(super) fn repair(path: &Path, owner: &PublicKey) -> io::Result<Option<Repaired>> {
-    let is_own_file = fs::metadata(path).is_ok_and(|about| about.is_file() && is_private(&about));
-    if !is_own_file || !beside(path, ".key").exists() {
+    let is_own_file = disk::about(path).is_ok_and(|about| about.is_file && about.is_private);
+    if !is_own_file || !disk::exists(&beside(path, ".key")) {
         return Ok(None);
     }
     let Ok(mut keys) = Keys::open_unchecked(path) else {
@@ -69,8 +65,8 @@ pub(super) fn repair(path: &Path, owner: &PublicKey) -> io::Result<Option<Repair
     let file = disk::open(path)?;
     let found = match Head::examine(&file, owner)? {
         Condition::Whole(head) => behind_whole_head(file, head, &mut keys)?,
-        Condition::Damaged => behind_damaged_head(file, &mut keys)?,
-        Condition::Unknown => by_any_key(&file, &mut keys)?,
+        Condition::Damaged => behind_damaged_head(path, file, &mut keys)?,
+        Condition::Unknown => by_any_key(path, &mut keys)?,
         Condition::Foreign => None,
     };
     let Some((mut salvage, damage)) = found else {
@@ -113,7 +109,7 @@ const fn damage_of(salvage: &Salvage) -> Damage {
     }
 }
 
-fn behind_whole_head(file: fs::File, head: Head, keys: &mut Keys) -> Found {
+fn behind_whole_head(file: disk::File, head: Head, keys: &mut Keys) -> Found {
     let has_whole_key = keys.is_labelled && keys.find(&head.key).is_some();
     let Some(cipher) = keys.mend(&head.key) else {
         return Ok(None);
@@ -124,11 +120,11 @@ fn behind_whole_head(file: fs::File, head: Head, keys: &mut Keys) -> Found {
     Ok(is_damaged.then_some((salvage, damage)))
 }
 
-fn behind_damaged_head(file: fs::File, keys: &mut Keys) -> Found {
-    let damage = match disk::len(&file)?.cmp(&(head::LEN as u64)) {
+fn behind_damaged_head(path: &Path, file: disk::File, keys: &mut Keys) -> Found {
+    let damage = match file.len()?.cmp(&(head::LEN as u64)) {
         std::cmp::Ordering::Less => Damage::Everything,
         std::cmp::Ordering::Equal => Damage::Wrapping,
-        std::cmp::Ordering::Greater => return by_any_key(&file, keys),
+        std::cmp::Ordering::Greater => return by_any_key(path, keys),
     };
     let Some(cipher) = keys.ciphers().next() else {
         return Ok(None);
@@ -138,11 +134,11 @@ fn behind_damaged_head(file: fs::File, keys: &mut Keys) -> Found {
 }
 
 /// Only the head names the key. Without it, a block that opens shows the key, and that the file is a store.
-fn by_any_key(file: &fs::File, keys: &mut Keys) -> Found {
+fn by_any_key(path: &Path, keys: &mut Keys) -> Found {
     let ciphers: Vec<_> = keys.ciphers().collect();
     for cipher in ciphers {
         let id = cipher.id;
-        let salvage = Salvage::read(file.try_clone()?, Head::default(), cipher)?;
+        let salvage = Salvage::read(disk::open(path)?, Head::default(), cipher)?;
         if salvage.has_a_block() {
             // It has to stay in the key file until the new store has taken this one's place.
             keys.find(&id);

@@ -4,10 +4,9 @@ use std::fmt;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use tom_host::clock;
-
 use super::batch::{Answer, Batch};
 use super::keeper::{Done, Keeper, Loaded};
+use super::machine::clock;
 use crate::lock::lock;
 
 /// The number of queued changes at which the node pauses its input.

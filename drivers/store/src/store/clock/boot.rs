@@ -3,9 +3,14 @@
 
 use std::sync::OnceLock;
 
+use crate::store::machine;
+
 /// Identifies the current boot, within which the monotonic clock is continuous. `None` if nothing does.
 pub(super) fn id() -> Option<u128> {
     static ID: OnceLock<Option<u128>> = OnceLock::new();
+    if let Some(machine) = machine::lent() {
+        return Some(machine.boot());
+    }
     *ID.get_or_init(|| tom_host::clock::boot().or_else(substitute))
 }
 

@@ -78,7 +78,7 @@ pub(in crate::store) fn read_exported(mut bytes: &[u8]) -> Option<Records> {
 /// The bytes are no decisions, or the file cannot be written.
 pub fn import_decisions(path: &Path, owner: &PublicKey, bytes: &[u8]) -> Result<(), Error> {
     let mut second = SecondCopy::beside(path, owner);
-    if path.exists() || second.path().exists() {
+    if disk::exists(path) || disk::exists(second.path()) {
         return Ok(());
     }
     let what = "the decisions for it are malformed";

@@ -1,6 +1,6 @@
 //! Cuts the power in simulation, before each sync and after each answer, and opens what the disk may hold then.
 //!
-//! Of what was written since a file's last sync, each sector is there or not, and the file has any length in between.
+//! It takes real files, since old databases and locked folders are written without the store's machine.
 //! Each name has its meaning of the directory's last sync, or its present one.
 #![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
 
@@ -21,11 +21,11 @@ use super::super::decisions::GENERATION;
 use super::super::file::{self, File};
 use super::super::files::Location;
 use super::super::record::{Change, Kept, Key};
+use super::super::simulated::tear;
 use super::super::testing::{Place, owner};
 use super::super::upgrade::testing::{Writer, as_layout_3, first_release};
 use super::super::upgrade::upgrade;
 
-const SECTOR: usize = 512;
 /// The outcomes that are tried for each cut.
 const OUTCOMES: usize = 6;
 
@@ -114,28 +114,12 @@ impl Disk {
 
     fn what_is_left(&mut self, inode: u64) -> Vec<u8> {
         let (file, durable) = &self.files[&inode];
-        let (written, mut left) = (contents(file), durable.clone());
+        let written = contents(file);
         // That library syncs its files itself.
         if written.starts_with(b"redb") {
             return written;
         }
-        let between = (durable.len()
-            + below(&mut self.random, written.len().abs_diff(durable.len()) + 1))
-        .next_multiple_of(SECTOR);
-        let len = [
-            durable.len(),
-            between.min(written.len()),
-            written.len(),
-            written.len(),
-        ][below(&mut self.random, 4)];
-        left.resize(len, 0);
-        let losses = [0, 1, 8, 16][below(&mut self.random, 4)];
-        for (old, new) in left.chunks_mut(SECTOR).zip(written.chunks(SECTOR)) {
-            if below(&mut self.random, 16) >= losses {
-                old.iter_mut().zip(new).for_each(|(old, new)| *old = *new);
-            }
-        }
-        left
+        tear(durable.clone(), &written, &mut self.random)
     }
 }
 

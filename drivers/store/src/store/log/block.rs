@@ -6,7 +6,6 @@
 //! ...  the changes, sealed together with these two numbers and the block's own offset
 //! ```
 
-use std::fs;
 use std::io;
 
 use super::super::cipher::{Cipher, OVERHEAD};
@@ -78,7 +77,7 @@ impl Block {
 
     /// `None`: no valid block begins here.
     pub(super) fn read(
-        file: &fs::File,
+        file: &disk::File,
         cipher: &Cipher,
         at: u64,
         file_len: u64,
@@ -88,14 +87,14 @@ impl Block {
         };
         let mut head = [0; HEAD];
         // In a file that was cut meanwhile, the zeros that are left fail the authentication.
-        disk::read_at(file, at, &mut head)?;
+        file.read_at(at, &mut head)?;
         let [commit @ .., a, b, c, d] = head;
         let (commit, len) = (u64::from_le_bytes(commit), u32::from_le_bytes([a, b, c, d]));
         if commit > at || u64::from(len / 2) > room {
             return Ok(None);
         }
         let mut sealed = vec![0; OVERHEAD + len as usize / 2];
-        disk::read_at(file, at + HEAD as u64, &mut sealed)?;
+        file.read_at(at + HEAD as u64, &mut sealed)?;
         let changes = cipher.open(&associated(at, &head), &sealed);
         Ok(changes.map(|changes| Self {
             at,
@@ -107,7 +106,7 @@ impl Block {
 
     /// The first valid block that begins at `from` or later.
     pub(super) fn first_from(
-        file: &fs::File,
+        file: &disk::File,
         cipher: &Cipher,
         from: u64,
         file_len: u64,
@@ -118,7 +117,7 @@ impl Block {
         let mut start = from + 1;
         while start < file_len {
             let mut bytes = vec![0; SEARCHED as usize + 7];
-            let len = disk::read_at(file, start, &mut bytes)?;
+            let len = file.read_at(start, &mut bytes)?;
             bytes.truncate(len);
             drop_last_zeros(&mut bytes);
             for (at, number) in (start..).zip(bytes.array_windows()) {
@@ -136,7 +135,7 @@ impl Block {
 
     /// Whether another commit begins after `broken`. That one was durable then, so it is damaged, not torn.
     pub(super) fn any_commit_after(
-        file: &fs::File,
+        file: &disk::File,
         cipher: &Cipher,
         broken: u64,
         file_len: u64,

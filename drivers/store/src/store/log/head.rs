@@ -1,6 +1,5 @@
 //! The first bytes of the log. They lie in one sector. If a power cut tears even that, `repair` does without them.
 
-use std::fs;
 use std::io;
 
 use tom_core::crypto::{Suite, Tom1};
@@ -42,20 +41,20 @@ pub(in crate::store) enum Condition {
     Unknown,
 }
 
-fn first_bytes(file: &fs::File) -> io::Result<Vec<u8>> {
+fn first_bytes(file: &disk::File) -> io::Result<Vec<u8>> {
     let mut bytes = vec![0; LEN];
-    let len = disk::read_at(file, 0, &mut bytes)?;
+    let len = file.read_at(0, &mut bytes)?;
     bytes.truncate(len);
     Ok(bytes)
 }
 
 impl Head {
     /// Of a later format, only the version is read.
-    pub(in crate::store) fn read(file: &fs::File) -> io::Result<Self> {
+    pub(in crate::store) fn read(file: &disk::File) -> io::Result<Self> {
         Self::parse(&first_bytes(file)?).ok_or_else(|| damaged("its first bytes"))
     }
 
-    pub(in crate::store) fn examine(file: &fs::File, owner: &PublicKey) -> io::Result<Condition> {
+    pub(in crate::store) fn examine(file: &disk::File, owner: &PublicKey) -> io::Result<Condition> {
         let bytes = first_bytes(file)?;
         // A damaged magic or version shows in that the checksum fits the right ones.
         let rest = bytes.get(MAGIC.len() + 8..).unwrap_or_default();
@@ -107,7 +106,7 @@ impl Head {
     }
 
     /// It is durable with the next sync.
-    pub(super) fn write(self, file: &fs::File) -> io::Result<()> {
-        disk::write_at(file, 0, &self.to_bytes())
+    pub(super) fn write(self, file: &disk::File) -> io::Result<()> {
+        file.write_at(0, &self.to_bytes())
     }
 }

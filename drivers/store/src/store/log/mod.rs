@@ -10,7 +10,6 @@ mod salvage;
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -86,7 +85,7 @@ impl Position {
 /// An open log. A commit that fails changes no record. It then has to be opened again for the next, unless
 /// [the disk is full](disk::is_full).
 pub(super) struct Log {
-    file: fs::File,
+    file: disk::File,
     /// `file` is a stand-in, which must not pass for a damaged log.
     is_detached: bool,
     pub(super) head: Head,
@@ -160,7 +159,7 @@ fn entries(block: &Block) -> io::Result<Vec<Entry>> {
 }
 
 impl Log {
-    fn empty(file: fs::File, head: Head, cipher: Cipher) -> Self {
+    fn empty(file: disk::File, head: Head, cipher: Cipher) -> Self {
         Self {
             file,
             is_detached: false,
@@ -285,8 +284,8 @@ impl Log {
     }
 
     /// Verifies every block, and drops a commit that was interrupted.
-    pub(super) fn open(file: fs::File, head: Head, cipher: Cipher) -> io::Result<Self> {
-        let (file_len, mut log) = (disk::len(&file)?, Self::empty(file, head, cipher));
+    pub(super) fn open(file: disk::File, head: Head, cipher: Cipher) -> io::Result<Self> {
+        let (file_len, mut log) = (file.len()?, Self::empty(file, head, cipher));
         let (mut at, mut pending) = (log.len, Vec::new());
         while let Some(block) = Block::read(&log.file, &log.cipher, at, file_len)?
             .filter(|block| block.commit == log.len)
@@ -310,7 +309,7 @@ impl Log {
     /// Also syncs: a killed process may have left its last commit in the system's cache alone.
     fn prepare_to_append(&mut self) -> io::Result<()> {
         self.opened_len = self.len;
-        self.zeroed = disk::len(&self.file)?;
+        self.zeroed = self.file.len()?;
         self.wipe_tail()
     }
 
@@ -345,7 +344,8 @@ impl Log {
         if block.changes.len() >= block::FULL {
             block.seal(&self.cipher, unwritten)?;
             if unwritten.len() >= BUFFER {
-                disk::write_at(&self.file, block.at - unwritten.len() as u64, unwritten)?;
+                self.file
+                    .write_at(block.at - unwritten.len() as u64, unwritten)?;
                 unwritten.clear();
             }
         }
@@ -368,9 +368,10 @@ impl Log {
         block.is_last = true;
         let last = block.clone();
         block.seal(&self.cipher, &mut unwritten)?;
-        disk::write_at(&self.file, block.at - unwritten.len() as u64, &unwritten)?;
+        self.file
+            .write_at(block.at - unwritten.len() as u64, &unwritten)?;
         let zeroed = self.zero_after(block.at, reserve)?;
-        disk::sync(&self.file)?;
+        self.file.sync()?;
         self.len = block.at;
         self.zeroed = zeroed;
         self.cached = Some(last);
@@ -431,11 +432,14 @@ impl Log {
     /// Erases a commit that has failed, and returns the error to report. After a failed sync, the system may show bytes
     /// that the disk does not have.
     fn take_back(&mut self, error: io::Error) -> io::Error {
-        let erased = disk::set_len(&self.file, self.zeroed).and_then(|()| self.wipe_tail());
+        let erased = self
+            .file
+            .set_len(self.zeroed)
+            .and_then(|()| self.wipe_tail());
         if erased.is_ok() {
             return error;
         }
-        let _open_tries_again = disk::set_len(&self.file, self.len);
+        let _open_tries_again = self.file.set_len(self.len);
         if disk::is_full(&error) {
             return io::Error::other(explain(&error));
         }
@@ -529,7 +533,7 @@ impl Log {
 
     /// Also makes its name durable on systems that cannot sync a directory.
     pub(super) fn sync(&self) -> io::Result<()> {
-        disk::sync(&self.file)
+        self.file.sync()
     }
 
     /// Stores the file's mark, and that the log is whole up to its present end.
@@ -548,7 +552,7 @@ impl Log {
 
     pub(super) fn write_head(&mut self, head: Head) -> io::Result<()> {
         head.write(&self.file)?;
-        disk::sync(&self.file)?;
+        self.file.sync()?;
         self.head = head;
         Ok(())
     }

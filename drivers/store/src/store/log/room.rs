@@ -77,7 +77,7 @@ pub(super) fn no_room() -> io::Error {
 
 impl Log {
     pub(super) fn measure_free(&mut self) {
-        self.free = disk::free(&self.file).unwrap_or(u64::MAX);
+        self.free = self.file.free().unwrap_or(u64::MAX);
     }
 
     /// Refuses a commit with so many bytes of changes, or returns the zeros that have to follow it.
@@ -113,7 +113,7 @@ impl Log {
         // Page by page, or the system would treat them as one large page, which each commit makes dirty.
         while zeroed < wanted {
             let len = PAGE - zeroed % PAGE;
-            match disk::write_at(&self.file, zeroed, &ZEROS[..len as usize]) {
+            match self.file.write_at(zeroed, &ZEROS[..len as usize]) {
                 Ok(()) => zeroed += len,
                 Err(error) if zeroed >= needed && disk::is_full(&error) => break,
                 Err(error) => return Err(error),
@@ -128,13 +128,13 @@ impl Log {
         let mut at = self.len;
         while at < self.zeroed {
             let room = PAGE - at % PAGE;
-            let len = disk::read_at(&self.file, at, &mut page[..room as usize])?;
+            let len = self.file.read_at(at, &mut page[..room as usize])?;
             if page[..len] != ZEROS[..len] {
                 self.holds_removed = true;
-                disk::write_at(&self.file, at, &ZEROS[..len])?;
+                self.file.write_at(at, &ZEROS[..len])?;
             }
             at += room;
         }
-        disk::sync(&self.file)
+        self.file.sync()
     }
 }

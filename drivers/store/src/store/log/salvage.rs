@@ -1,7 +1,6 @@
 //! Reads what is left of a damaged log. Each block is authenticated with its own offset, so it can be found and trusted
 //! without those before it.
 
-use std::fs;
 use std::io;
 
 use tom_core::identity::PublicKey;
@@ -23,8 +22,8 @@ pub(in crate::store) struct Salvage {
 
 impl Salvage {
     /// Changes nothing in the file, so a node may be appending to it.
-    pub(in crate::store) fn read(file: fs::File, head: Head, cipher: Cipher) -> io::Result<Self> {
-        let file_len = disk::len(&file)?;
+    pub(in crate::store) fn read(file: disk::File, head: Head, cipher: Cipher) -> io::Result<Self> {
+        let file_len = file.len()?;
         let mut log = Log::empty(file, head, cipher);
         let mut lost_bytes = 0;
         while let Some(block) = Block::first_from(&log.file, &log.cipher, log.len, file_len)? {

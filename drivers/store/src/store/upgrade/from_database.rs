@@ -10,7 +10,7 @@ use tom_host::beside;
 
 use super::super::cipher::Cipher;
 use super::super::disk;
-use super::super::file::{File, check_head, open_private, replace};
+use super::super::file::{File, check_head, check_privacy, replace};
 use super::super::files::PUT_BACK;
 use super::super::keys::Keys;
 use super::super::log::head::Head;
@@ -28,8 +28,8 @@ const IN_THE_CLEAR: u64 = 1;
 
 pub(in crate::store) fn is_database(path: &Path) -> bool {
     let mut magic = [0; MAGIC.len()];
-    let mut read = || fs::File::open(path)?.read_exact(&mut magic);
-    path.is_file() && read().is_ok() && magic == *MAGIC
+    let mut read = || disk::open_to_read(path)?.read_at(0, &mut magic);
+    disk::is_file(path) && read().is_ok() && magic == *MAGIC
 }
 
 /// Returns whether it was a copy.
@@ -54,7 +54,7 @@ pub(super) fn convert(path: &Path, owner: &PublicKey) -> Result<bool, Error> {
     let all = records(&database, cipher.transpose()?)
         .ok_or_else(|| failed(damage("it has no table of records")))?;
     let put_back = is_a_copy.then(|| Ok((PUT_BACK, Kept::lasting(Vec::new()))));
-    let in_the_clear = (!is_sealed).then(|| disk::open(path));
+    let in_the_clear = (!is_sealed).then(|| disk::real::open(path));
     let log = replace(path, owner, &mut keys, &mut all.chain(put_back)).map_err(failed)?;
     drop(database);
     let _durable = File::new(path, owner, keys, log, is_a_copy).map_err(failed)?;
@@ -66,7 +66,8 @@ pub(super) fn convert(path: &Path, owner: &PublicKey) -> Result<bool, Error> {
 
 /// Opens a database, and verifies all its checksums. It is locked against those releases while it is open.
 fn open(path: &Path, owner: &PublicKey) -> Result<(Database, Head), Error> {
-    let file = open_private(path)?;
+    check_privacy(path)?;
+    let file = disk::real::open(path).map_err(|error| unreadable(path, &error))?;
     if matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock)) {
         return Err(Error::StoreInUse(path.into()));
     }

@@ -4,19 +4,21 @@
 //! original here, and its user is told which grants those are. Any other copy stays one. Spec DRV-36.
 
 use std::collections::BTreeSet;
+use std::io;
 use std::path::Path;
-use std::{fs, io};
 
 use tom_core::identity::PublicKey;
 use tom_engine::{StoreKey, grant_in_record};
 use tom_host::beside;
 
 use super::super::decisions::{Decisions, GENERATION, SecondCopy};
+use super::super::disk;
 use super::super::file::{open_log, repeat_lost_rename};
 use super::super::files::{Location, PUT_BACK};
 use super::super::keys::Keys;
 use super::super::log::Log;
 use super::super::log::head::{Head, VERSION};
+use super::super::machine::clock;
 use super::super::original::{Mark, mark_of};
 use super::super::record::Kept;
 use super::super::refusal::{no_key, unreadable};
@@ -69,7 +71,7 @@ impl OldLog {
 
 /// Those that this node has signed, and that have not expired.
 fn grants_in(log: &mut Log) -> io::Result<Vec<String>> {
-    let now = tom_host::clock::unix().as_secs();
+    let now = clock::unix().as_secs();
     let records = Decisions::read(log)?.records;
     let grants = records
         .iter()
@@ -80,8 +82,8 @@ fn grants_in(log: &mut Log) -> io::Result<Vec<String>> {
 }
 
 fn is_old(path: &Path) -> bool {
-    let head = || Head::read(&fs::File::open(path)?);
-    path.is_file() && head().is_ok_and(|head| head.version == FIRST_LOG)
+    let head = || Head::read(&disk::open_to_read(path)?);
+    disk::is_file(path) && head().is_ok_and(|head| head.version == FIRST_LOG)
 }
 
 /// Returns whether the store's file was a copy that has become an original. `store` is that file, and no symlink.
@@ -89,7 +91,7 @@ pub(super) fn convert(store: &Path, location: &Location) -> Result<bool, Error> 
     let second = SecondCopy::beside(&location.path, &location.owner);
     let second_path = second.path().to_owned();
     // Opening refuses a store without its key, and nothing may be created beside it.
-    let lacks_key = store.exists() && !beside(store, ".key").exists();
+    let lacks_key = disk::exists(store) && !disk::exists(&beside(store, ".key"));
     if lacks_key || !is_old(store) && !is_old(&second_path) {
         return Ok(false);
     }
@@ -123,7 +125,7 @@ pub(super) fn convert(store: &Path, location: &Location) -> Result<bool, Error> 
 /// Refuses the store's file as opening would, so that a damaged one is repaired first.
 fn open_first(store: &Path, owner: &PublicKey, keys: &mut Keys) -> Result<Option<OldLog>, Error> {
     let failed = |error: io::Error| unreadable(store, &error);
-    if !store.exists() {
+    if !disk::exists(store) {
         return Ok(None);
     }
     repeat_lost_rename(store, keys).map_err(failed)?;

@@ -11,6 +11,7 @@ use super::testing::{Writer, as_layout_3, first_release, log_as_layout_3};
 use super::*;
 use crate::store::damage::Damage;
 use crate::store::decisions::SecondCopy;
+use crate::store::disk;
 use crate::store::export_decisions;
 use crate::store::files::{Files, PUT_BACK};
 use crate::store::keys::Keys;
@@ -87,8 +88,8 @@ fn start_whole(place: &Place) -> Found {
 }
 
 fn layouts(place: &Place) -> Vec<u64> {
-    let files = ["", ".decisions"].map(|suffix| fs::File::open(beside(place.path(), suffix)));
-    let layout = |file: fs::File| Head::read(&file).unwrap().version;
+    let files = ["", ".decisions"].map(|suffix| disk::open_to_read(&beside(place.path(), suffix)));
+    let layout = |file: disk::File| Head::read(&file).unwrap().version;
     files.into_iter().flatten().map(layout).collect()
 }
 

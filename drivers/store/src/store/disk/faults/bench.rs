@@ -1,17 +1,13 @@
 //! The store's own code on that disk, without its thread and in simulated time.
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use tom_core::api::RecordKind;
+use tom_core::entropy::Seed;
 use tom_core::time::{Instant, Span};
 
-use super::{FAULTS, Faults};
-use crate::Identity;
-use crate::folder::{self, PassphraseKey};
 use crate::lock::lock;
 use crate::store::batch::{Answer, Batch};
 use crate::store::decisions::Records;
@@ -20,10 +16,14 @@ use crate::store::health::Health;
 use crate::store::keeper::{Done, Keeper};
 use crate::store::mail::Mail;
 use crate::store::record::{Kept, Key};
-use crate::store::testing::Place;
+use crate::store::simulated::{Loan, Simulated};
+use crate::store::testing::owner;
 
 pub(super) const SESSION: Key = [RecordKind::Session.code(); 17];
-pub(super) const ROOMY: u64 = 1 << 30;
+
+pub(super) fn path() -> &'static Path {
+    Path::new("store")
+}
 
 pub(super) fn key(kind: u8, number: usize) -> Key {
     let mut key = [kind; 17];
@@ -50,27 +50,9 @@ pub(super) fn puts(records: &[(Key, usize)]) -> Batch {
     batch
 }
 
-pub(super) fn disk(change: impl FnOnce(&mut Faults)) {
-    Faults::with(change).unwrap();
-}
-
-pub(super) fn leave_free(bytes: u64) {
-    disk(|disk| disk.capacity = disk.used() + bytes);
-}
-
-pub(super) fn flip(path: &Path, at: usize) {
-    let (file, mut byte) = (crate::store::disk::open(path).unwrap(), [0]);
-    file.read_exact_at(&mut byte, at as u64).unwrap();
-    file.write_all_at(&[byte[0] ^ 4], at as u64).unwrap();
-}
-
-pub(super) fn cut(path: &Path, len: usize) {
-    let file = fs::OpenOptions::new().write(true).open(path).unwrap();
-    file.set_len(len as u64).unwrap();
-}
-
 pub(super) struct Bench {
-    pub(super) place: Place,
+    pub(super) machine: Simulated,
+    _loan: Loan,
     location: Location,
     keeper: Option<Keeper>,
     pub(super) health: Arc<Mutex<Health>>,
@@ -86,21 +68,15 @@ pub(super) struct Bench {
 }
 
 impl Bench {
-    pub(super) fn new(name: &str, is_locked: bool) -> Self {
-        let place = Place::in_memory(name);
-        let dir = place.path().parent().unwrap().to_owned();
-        let identity = Identity::load_or_create(&dir.join("identity")).unwrap();
+    pub(super) fn new(is_locked: bool) -> Self {
+        let machine = Simulated::new(&Seed::new([1; 32]));
         if is_locked {
-            folder::lock(&dir, &PassphraseKey::new([1; 16], &[1; 32])).unwrap();
+            machine.lock_folder([1; 32]);
         }
-        FAULTS.set(Some(Faults {
-            dir,
-            capacity: ROOMY,
-            ..Faults::default()
-        }));
         let mut bench = Self {
-            location: Location::with_file(place.path(), identity.address()),
-            place,
+            location: Location::with_file(path(), owner()),
+            _loan: machine.lend(),
+            machine,
             keeper: None,
             health: Arc::default(),
             now: Instant::ZERO,
@@ -201,11 +177,5 @@ impl Bench {
 
     pub(super) fn damage(&self) -> String {
         lock(&self.health).describe_damage().unwrap_or_default()
-    }
-}
-
-impl Drop for Bench {
-    fn drop(&mut self) {
-        FAULTS.set(None);
     }
 }

@@ -6,15 +6,12 @@ use std::collections::BTreeMap;
 use tom_core::entropy::{Drbg, Seed};
 use tom_core::time::Span;
 
-use super::bench::{
-    Bench, ROOMY, SESSION, contents, cut, disk, flip, key, leave_free, puts, spooled,
-};
+use super::bench::{Bench, SESSION, contents, key, path, puts, spooled};
 use crate::lock::lock;
 use crate::store::decisions::is_decision;
 use crate::store::log::head;
 use crate::store::mail::Mail;
 use crate::store::record::Key;
-use crate::store::testing::log_in;
 
 const SEEDS: u8 = 48;
 const STEPS: usize = 150;
@@ -37,8 +34,10 @@ struct Hunt {
 
 impl Hunt {
     fn new(seed: u8) -> Self {
-        let bench = Bench::new("hunt", seed % 4 == 3);
-        disk(|disk| disk.hides_free = seed % 5 == 4);
+        let bench = Bench::new(seed % 4 == 3);
+        bench
+            .machine
+            .change_faults(|disk| disk.hides_free = seed % 5 == 4);
         Self {
             bench,
             random: Drbg::new(&Seed::new([seed; 32]), "store"),
@@ -62,8 +61,14 @@ impl Hunt {
             10 => self.write(|number| spooled(Mail::Own, number)),
             11 => self.write(|number| key(BLOCKED, number)),
             12..=19 => self.read_and_take(),
-            20 | 21 => leave_free([0, 0, 3_000, 60_000][self.below(4)]),
-            22 => disk(|disk| disk.capacity = ROOMY),
+            20 | 21 => {
+                let free = [0, 0, 3_000, 60_000][self.below(4)];
+                self.bench.machine.leave_free(free);
+            }
+            22 => self
+                .bench
+                .machine
+                .change_faults(|disk| disk.capacity = None),
             23 => self.fail(),
             24 | 25 => self.recover(),
             26 if self.may_harm => self.harm(),
@@ -102,13 +107,17 @@ impl Hunt {
 
     fn fail(&mut self) {
         let (changes_left, reads_fail) = (self.below(12), self.below(3) == 0);
-        disk(|disk| (disk.changes_left, disk.reads_fail) = (Some(changes_left), reads_fail));
+        self.bench.machine.change_faults(|disk| {
+            (disk.changes_left, disk.reads_fail) = (Some(changes_left), reads_fail)
+        });
         self.is_failing = true;
         self.may_lack_reserve = true;
     }
 
     fn recover(&mut self) {
-        disk(|disk| (disk.changes_left, disk.reads_fail) = (None, false));
+        self.bench
+            .machine
+            .change_faults(|disk| (disk.changes_left, disk.reads_fail) = (None, false));
         self.is_failing = false;
     }
 
@@ -116,19 +125,18 @@ impl Hunt {
         // Until the store has had a pause, its last commits could pass for interrupted ones.
         self.recover();
         self.bench.wait(Span::from_secs(6));
-        let path = self.bench.place.path().to_owned();
-        let blocks = log_in(&path).len().saturating_sub(head::LEN);
+        let blocks = self.bench.machine.log_len(path()).saturating_sub(head::LEN);
         if blocks == 0 {
             return;
         }
         let at = head::LEN + self.below(blocks);
         self.was_harmed = true;
         if self.below(3) == 0 {
-            cut(&path, at);
+            self.bench.machine.truncate(path(), at);
             self.is_cut = true;
             self.may_lack_reserve = true;
         } else {
-            flip(&path, at);
+            self.bench.machine.flip(path(), at);
         }
     }
 
@@ -137,6 +145,9 @@ impl Hunt {
             self.bench.stop();
         }
         self.bench.kill();
+        if !self.was_harmed && self.below(2) == 0 {
+            self.bench.machine.cut_power();
+        }
         self.recover();
         let was_told = lock(&self.bench.health).may_lack_records();
         let durable = self.bench.durable.clone();
@@ -163,7 +174,9 @@ impl Hunt {
     /// Once the disk is well, all that has waited becomes durable.
     fn finish(mut self) {
         self.recover();
-        disk(|disk| disk.capacity = ROOMY);
+        self.bench
+            .machine
+            .change_faults(|disk| disk.capacity = None);
         self.bench.wait(Span::from_secs(6));
         assert!(!self.bench.fails, "{}", self.bench.error());
         let mut mail = self.written.keys().filter(|key| !is_decision(key));

@@ -6,10 +6,10 @@ use tom_core::time::Span;
 use tom_engine::StoreKey;
 use tom_host::beside;
 
-use super::bench::{Bench, SESSION, contents, cut, disk, flip, key, leave_free, puts, spooled};
+use super::bench::{Bench, SESSION, contents, key, path, puts, spooled};
+use crate::store::disk;
 use crate::store::mail::Mail;
 use crate::store::record::Key;
-use crate::store::testing::log_in;
 
 const LEN: usize = 3_000;
 const BLOCK: Key = [0x90; 17];
@@ -26,7 +26,7 @@ fn store(bench: &mut Bench, count: usize, len: usize) -> Vec<Key> {
 
 /// Returns the stored messages, and the one that is refused.
 fn fill(bench: &mut Bench, mail: Mail) -> (Vec<Key>, Key) {
-    leave_free(400_000);
+    bench.machine.leave_free(400_000);
     let mut keys = Vec::new();
     while !bench.fails {
         keys.push(spooled(mail, keys.len()));
@@ -39,7 +39,7 @@ fn fill(bench: &mut Bench, mail: Mail) -> (Vec<Key>, Key) {
 
 #[test]
 fn reading_makes_room_in_a_store_that_has_filled_its_disk() {
-    let mut bench = Bench::new("filled", false);
+    let mut bench = Bench::new(false);
     let (keys, refused) = fill(&mut bench, Mail::Received);
     assert!(bench.error().contains("full") && bench.damage().is_empty());
     for key in keys {
@@ -48,16 +48,16 @@ fn reading_makes_room_in_a_store_that_has_filled_its_disk() {
     }
     bench.wait(A_WHILE);
     assert!(!bench.fails && bench.durable.contains(&refused));
-    assert!(bench.place.about().len() < 100_000);
+    assert!(bench.machine.used() < 100_000);
 }
 
 #[test]
 fn on_a_wholly_full_disk_each_message_is_removed_for_good_also_across_kills() {
     for is_locked in [false, true] {
-        let mut bench = Bench::new("wholly-full", is_locked);
+        let mut bench = Bench::new(is_locked);
         let keys = store(&mut bench, 1_000, 10);
         bench.stop();
-        leave_free(0);
+        bench.machine.leave_free(0);
         for (run, part) in keys.chunks(250).enumerate() {
             let found = bench.start();
             assert!(
@@ -79,10 +79,10 @@ fn on_a_wholly_full_disk_each_message_is_removed_for_good_also_across_kills() {
 
 #[test]
 fn no_session_and_no_removal_overtakes_the_message_that_it_stands_for() {
-    let mut bench = Bench::new("overtaking", false);
+    let mut bench = Bench::new(false);
     let in_core = key(RecordKind::Inbox.code(), 1);
     bench.serve(puts(&[(in_core, 60_000)]));
-    leave_free(0);
+    bench.machine.leave_free(0);
     let mut moved = puts(&[(spooled(Mail::Received, 1), 60_000), (SESSION, 10)]);
     moved.changes.insert(in_core, None);
     bench.serve(moved);
@@ -95,7 +95,7 @@ fn no_session_and_no_removal_overtakes_the_message_that_it_stands_for() {
 
 #[test]
 fn own_messages_that_have_filled_the_disk_can_leave_while_the_next_is_refused() {
-    let mut bench = Bench::new("outbox", false);
+    let mut bench = Bench::new(false);
     let (keys, _) = fill(&mut bench, Mail::Own);
     let refused = spooled(Mail::Own, 5_000);
     bench.serve(puts(&[(refused, 60_000)]));
@@ -120,8 +120,8 @@ fn own_messages_that_have_filled_the_disk_can_leave_while_the_next_is_refused() 
 
 #[test]
 fn what_waits_for_a_full_disk_does_not_grow_with_changes_that_undo_each_other() {
-    let mut bench = Bench::new("bounded", false);
-    leave_free(0);
+    let mut bench = Bench::new(false);
+    bench.machine.leave_free(0);
     for number in 0..500 {
         let passing = key(RecordKind::Inbox.code(), number);
         let mut batch = puts(&[(passing, 10), (SESSION, 10)]);
@@ -134,25 +134,27 @@ fn what_waits_for_a_full_disk_does_not_grow_with_changes_that_undo_each_other() 
 
 #[test]
 fn a_record_is_answered_at_the_first_retry_after_one_failed_write() {
-    let mut bench = Bench::new("one-failure", false);
+    let mut bench = Bench::new(false);
     let message = key(RecordKind::Inbox.code(), 1);
-    disk(|disk| disk.changes_left = Some(0));
+    bench
+        .machine
+        .change_faults(|disk| disk.changes_left = Some(0));
     bench.serve(puts(&[(message, LEN)]));
     assert!(bench.error().contains("fails") && !bench.error().contains("full"));
     assert_eq!(bench.load(message), Some(Some(contents(&message, LEN))));
-    disk(|disk| disk.changes_left = None);
+    bench.machine.change_faults(|disk| disk.changes_left = None);
     bench.wait(Span::from_millis(100));
     assert!(!bench.fails && bench.durable.contains(&message));
 }
 
 #[test]
 fn a_read_that_fails_loses_nothing_and_is_answered_later() {
-    let mut bench = Bench::new("read-fails", false);
+    let mut bench = Bench::new(false);
     let keys = store(&mut bench, 2, LEN);
-    disk(|disk| disk.reads_fail = true);
+    bench.machine.change_faults(|disk| disk.reads_fail = true);
     assert_eq!(bench.load(keys[0]), None);
     assert!(bench.fails);
-    disk(|disk| disk.reads_fail = false);
+    bench.machine.change_faults(|disk| disk.reads_fail = false);
     bench.wait(A_WHILE);
     assert_eq!(bench.loaded, [(keys[0], Some(contents(&keys[0], LEN)))]);
     assert!(!bench.fails && bench.damage().is_empty());
@@ -161,12 +163,12 @@ fn a_read_that_fails_loses_nothing_and_is_answered_later() {
 #[test]
 fn a_running_store_repairs_a_bad_bit_and_counts_what_it_has_lost() {
     for is_locked in [false, true] {
-        let mut bench = Bench::new("bad-bit", is_locked);
-        let before = log_in(bench.place.path()).len();
+        let mut bench = Bench::new(is_locked);
+        let before = bench.machine.log_len(path());
         let harmed = [1, 2].map(|number| spooled(Mail::Own, number));
         bench.serve(puts(&[(harmed[0], 10), (harmed[1], 10), (BLOCK, 10)]));
         let keys = store(&mut bench, 5, LEN);
-        flip(bench.place.path(), before + 60);
+        bench.machine.flip(path(), before + 60);
         assert_eq!(bench.load(harmed[0]), Some(None));
         bench.wait(A_WHILE);
         // The decision and the count of decisions come back from their second copy.
@@ -177,7 +179,7 @@ fn a_running_store_repairs_a_bad_bit_and_counts_what_it_has_lost() {
         );
         assert!(!bench.fails);
         bench.kill();
-        std::fs::remove_file(beside(bench.place.path(), ".decisions")).unwrap();
+        disk::remove(&beside(path(), ".decisions")).unwrap();
         let found = bench.start();
         assert!(
             keys.iter()
@@ -190,35 +192,35 @@ fn a_running_store_repairs_a_bad_bit_and_counts_what_it_has_lost() {
 
 #[test]
 fn a_running_store_repairs_the_second_copy_of_its_decisions() {
-    let mut bench = Bench::new("bad-second", false);
-    let second = beside(bench.place.path(), ".decisions");
-    let before = log_in(&second).len();
+    let mut bench = Bench::new(false);
+    let second = beside(path(), ".decisions");
+    let before = bench.machine.log_len(&second);
     bench.serve(puts(&[(BLOCK, 10)]));
     bench.serve(puts(&[(key(BLOCK[0], 1), 10)]));
-    flip(&second, before + 60);
+    bench.machine.flip(&second, before + 60);
     bench.wait(A_WHILE);
     assert!(bench.damage().contains("second copy"), "{}", bench.damage());
     bench.kill();
-    std::fs::remove_file(bench.place.path()).unwrap();
+    disk::remove(path()).unwrap();
     assert!(bench.start().contains_key(&BLOCK));
 }
 
 #[test]
 fn a_damaged_store_opens_on_a_wholly_full_disk_and_is_repaired_once_there_is_room() {
     for (at, lost) in [(20, 0), (2 * LEN, 1)] {
-        let mut bench = Bench::new("damaged-full", false);
+        let mut bench = Bench::new(false);
         let keys = store(&mut bench, 5, LEN);
         bench.wait(Span::from_millis(30));
         bench.kill();
-        flip(bench.place.path(), at);
-        leave_free(0);
+        bench.machine.flip(path(), at);
+        bench.machine.leave_free(0);
         let count = |bench: &mut Bench| bench.start().keys().filter_map(Mail::of).count();
         assert_eq!(count(&mut bench), 5 - lost);
         assert!(bench.damage().contains("was damaged"));
         assert!(bench.load(keys[4]).flatten().is_some() && bench.take(keys[4]));
         bench.stop();
         assert_eq!(count(&mut bench), 4 - lost);
-        leave_free(1 << 20);
+        bench.machine.leave_free(1 << 20);
         bench.wait(A_WHILE);
         bench.stop();
         assert_eq!(count(&mut bench), 4 - lost);
@@ -229,12 +231,12 @@ fn a_damaged_store_opens_on_a_wholly_full_disk_and_is_repaired_once_there_is_roo
 #[test]
 fn a_cut_after_a_kill_is_reported_if_it_is_large_or_the_store_has_had_a_pause() {
     for (pause, tenths_left) in [(Span::ZERO, 5), (Span::from_millis(30), 10)] {
-        let mut bench = Bench::new("cut", false);
+        let mut bench = Bench::new(false);
         store(&mut bench, 100, 100);
         bench.wait(pause);
         bench.kill();
-        let len = log_in(bench.place.path()).len();
-        cut(bench.place.path(), len * tenths_left / 10 - 1);
+        let len = bench.machine.log_len(path());
+        bench.machine.truncate(path(), len * tenths_left / 10 - 1);
         bench.start();
         assert!(bench.damage().contains("may be lost"), "{tenths_left}");
     }

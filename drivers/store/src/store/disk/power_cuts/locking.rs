@@ -109,7 +109,7 @@ impl Used {
         known.push(*self.identity.address().as_bytes());
         for entry in fs::read_dir(dir(place)).unwrap() {
             let path = entry.unwrap().path();
-            if let Ok(head) = Head::read(&fs::File::open(&path).unwrap()) {
+            if let Ok(head) = Head::read(&super::super::open_to_read(&path).unwrap()) {
                 let opens = known.iter().any(|key| Cipher::id_of(key) == head.key);
                 assert!(!opens, "{}", path.display());
             }
