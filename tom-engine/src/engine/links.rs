@@ -110,6 +110,8 @@ impl<K: Keys> Engine<K> {
         let doorman = Doorman {
             guard,
             shares: messenger.shares,
+            spool: &messenger.spool,
+            disk_room: messenger.disk_room,
             now: messenger.base.now,
             pacing: (&mut messenger.pacing).into(),
             arrivals: (&mut messenger.arrivals).into(),

@@ -161,6 +161,13 @@ impl<K: Keys> Engine<K> {
         self.messenger.base.outputs.writes.note_driver(fails);
     }
 
+    /// Says how many bytes the store and the free room of its disk have together. Unread messages of strangers then
+    /// leave most of that to contacts. Spec FLW-39.
+    #[doc(hidden)]
+    pub const fn set_disk_room(&mut self, bytes: u64) {
+        self.messenger.disk_room = bytes;
+    }
+
     /// Answers an [`Output::Load`](crate::Output::Load). `None`: the store has no such record.
     pub fn loaded(&mut self, now: Instant, key: StoreKey, bytes: Option<&[u8]>) {
         self.advance(now);

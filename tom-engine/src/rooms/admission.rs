@@ -14,12 +14,15 @@ use crate::guard::{Door, Guard};
 use crate::order::{Arrivals, Awaited, Skip};
 use crate::pacing::Pacing;
 use crate::ports::Shares;
+use crate::spool::MaybeSpool;
 use crate::{HAS_STREAMS, Port};
 
 /// What the core asks while it takes a datagram, before it proves anything.
 pub(crate) struct Doorman<'a> {
     pub(crate) guard: Guard<'a>,
     pub(crate) shares: Shares,
+    pub(crate) spool: &'a MaybeSpool,
+    pub(crate) disk_room: u64,
     pub(crate) now: Instant,
     /// It has to hear of each message before the next one of the same datagram is judged.
     pub(crate) pacing: RefCell<&'a mut Pacing>,
@@ -47,6 +50,7 @@ impl Admission for Doorman<'_> {
         }
         match self.guard.ask(message.from, Door::Message(port)) {
             Ok(_) if port == Port::default() && self.is_paused(message) => Admit::Full,
+            Ok(pass) if pass.is_stranger && self.is_crowding_disk(message) => Admit::Full,
             // The core shares out the default port itself.
             Ok(_) if port == Port::default() => Admit::Yes,
             Ok(pass) => self.admit_to_share(message, !pass.is_stranger),
@@ -105,6 +109,14 @@ impl Doorman<'_> {
                 Awaited::InFirstGap => self.shares.is_within(message, 4),
             };
         if has_room { Admit::Yes } else { Admit::Full }
+    }
+
+    /// A store needs more than half of its disk for writing itself anew. Spec FLW-39.
+    fn is_crowding_disk(&self, message: &Arriving<'_>) -> bool {
+        let (port, share) = (Port(message.header.port), self.disk_room / 6);
+        (self.spool.get()).is_some_and(|spool| spool.is_crowding(message.from, port, share))
+            && self.is_stranger(message.from)
+            && !self.is_awaited(message)
     }
 
     fn is_stranger(&self, peer: &PublicKey) -> bool {

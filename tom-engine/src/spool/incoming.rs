@@ -61,6 +61,15 @@ impl Spool {
             .admits(&message.from, message.port, len, is_friend)
     }
 
+    /// Whether this sender has messages here, while those of all senders take more than so many bytes of the disk.
+    pub(crate) fn is_crowding(&self, from: &PublicKey, port: Port, bytes: u64) -> bool {
+        /// A record's head, its confirmation, and the room for removing both.
+        const OVERHEAD: u64 = 400;
+        let usage = self.incoming.usage;
+        usage.bytes + OVERHEAD * u64::from(usage.messages) > bytes
+            && self.incoming.find(from, port).is_some()
+    }
+
     /// Whether a message has to go behind those of its sender that wait. `None` if none waits.
     pub(crate) fn must_queue(&self, message: &Message) -> Option<bool> {
         let at = self.incoming.find(&message.from, message.port)?;

@@ -239,3 +239,21 @@ fn slowing_stays_off_after_a_restart_and_after_a_window_has_come_and_gone() {
     net.run(10);
     assert_eq!(proven(&mut net, FLOODER), FLOOD);
 }
+
+// Covers: FLW-39
+#[test]
+fn a_stranger_leaves_most_of_a_small_disk_to_contacts_and_loses_nothing() {
+    let mut net = three_nodes();
+    net.host(ANN).engine.set_disk_room(1_200_000);
+    net.host(ANN).unread = Some(VecDeque::new());
+    for from in [FLOODER, FRIEND] {
+        assert_eq!(net.offer((from, ANN), 0..50, 16_000), 50);
+        net.run(10);
+    }
+    let count = proven(&mut net, FLOODER);
+    assert!((12..25).contains(&count), "{count}");
+    assert_eq!(proven(&mut net, FRIEND), 50);
+    let now = net.now;
+    net.host(ANN).read_all(now);
+    net.run_until(120, |net| net.hosts[&ANN].received.len() == 100);
+}

@@ -126,8 +126,7 @@ impl Batch {
             |key: StoreKey| key.is_above() && !key.is_decision() && key != StoreKey::BARRIER;
         let is_new = |key: &Key, change: &Change| {
             let [_, id @ ..] = key;
-            let is_own = change.is_some() && Mail::of(key) == Some(Mail::Own);
-            is_own && !Mail::Own.keys(id).iter().any(&is_stored)
+            Mail::is_written_by_program(key, change) && !Mail::Own.keys(id).iter().any(&is_stored)
         };
         let has_new = self.changes.iter().any(|(key, change)| is_new(key, change));
         if !has_new || self.changes.keys().any(|key| may_depend(StoreKey(*key))) {

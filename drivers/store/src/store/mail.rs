@@ -1,8 +1,8 @@
 //! Which records are messages. The store keeps room for removing these, and takes new ones last.
 
-use tom_core::api::RecordKind;
+use tom_core::api::{Record, RecordKey, RecordKind};
 
-use super::record::Key;
+use super::record::{Change, Key};
 
 pub(super) type MessageId = [u8; 16];
 
@@ -17,6 +17,24 @@ impl Mail {
     pub(super) fn of([kind, ..]: &Key) -> Option<Self> {
         let mut both = [Self::Own, Self::Received].into_iter();
         both.find(|mail| mail.kinds().contains(kind))
+    }
+
+    /// Whether a record is a message of the application's. The core's own, such as a request for a session, are what
+    /// lets those leave.
+    pub(super) fn is_written_by_program(key: &Key, change: &Change) -> bool {
+        let Some(kept) = change.as_ref().filter(|_| Self::of(key) == Some(Self::Own)) else {
+            return false;
+        };
+        RecordKey::from_bytes(*key).is_none_or(|key| {
+            let (version, bytes) = (kept.version, &kept.bytes[..]);
+            Record {
+                key,
+                version,
+                bytes,
+            }
+            .addressee()
+            .is_some()
+        })
     }
 
     /// The kind of its record in the core, and in the engine's spool.

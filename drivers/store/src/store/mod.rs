@@ -85,6 +85,8 @@ pub struct Store {
     /// The engine's records that come before the core's.
     first: Vec<(Key, Kept)>,
     spooled: Vec<(Key, Kept)>,
+    /// Its bytes and the free ones of its disk, when it was opened.
+    room: u64,
     copied: bool,
     /// It has lost records, or was a copy when something that uses no sessions opened it.
     put_back: bool,
@@ -161,6 +163,7 @@ impl Store {
             .collect();
         let known = |(key, kept)| Some((RecordKey::from_bytes(key)?, kept));
         let left = all.into_iter().filter_map(known).collect();
+        let room = files.log_mut().map_or(u64::MAX, |log| log.room());
         let queue = Arc::new(Queue::new(wake));
         let writes = queue.clone();
         let keeper = Keeper::new(files, location, machine::clock::now());
@@ -177,6 +180,7 @@ impl Store {
             next,
             first,
             spooled,
+            room,
             copied,
             put_back,
             clock,
@@ -209,6 +213,7 @@ impl Store {
 
     /// Gives an engine its records of kind 0: the confirmed time, and the ids of confirmed messages.
     pub fn restore_first<K: Keys>(&mut self, engine: &mut Engine<K>, now: Instant) {
+        engine.set_disk_room(self.room);
         let then = self.time();
         for (key, kept) in std::mem::take(&mut self.first) {
             let _delivered_again_at_worst = kept.restore(engine, StoreKey(key), now, then);

@@ -22,6 +22,7 @@ use tom_host::beside;
 use super::cipher::Cipher;
 use super::disk;
 use super::health::explain;
+use super::mail::Mail;
 use super::original::{Mark, mark_of};
 use super::record::{Change, Kept, Key, REMOVAL_LEN, read_change, write_change};
 use super::refusal::{damage, is_damage};
@@ -402,7 +403,10 @@ impl Log {
         if steps.is_empty() {
             return Ok(());
         }
-        let reserve = self.check_room(bytes, after)?;
+        let is_own = |step: &Step<'_>| {
+            step.replaced.is_none() && Mail::is_written_by_program(step.key, step.change)
+        };
+        let reserve = self.check_room(bytes, after, || steps.iter().any(is_own))?;
         // In the order of the file, so that each block is read once.
         steps.sort_by_key(|step| step.replaced);
         let written = self.write(&steps, reserve);

@@ -56,11 +56,11 @@ impl Usage {
     /// refused first and received ones next, so that there is room for the records that let the others leave.
     ///
     /// For those records, `removed` bytes count as free: a new key has many waiting messages written again at once.
-    fn margin_after(self, before: Self, removed: u64) -> u64 {
+    fn margin_after(self, before: Self, removed: u64, has_own: bool) -> u64 {
         let len = self.renewed_len();
         if self.bytes <= before.bytes {
             0
-        } else if self.own_messages > before.own_messages {
+        } else if has_own && self.own_messages > before.own_messages {
             len + len / 2
         } else if self.received_messages > before.received_messages {
             len + len * 3 / 8
@@ -80,8 +80,20 @@ impl Log {
         self.free = self.file.free().unwrap_or(u64::MAX);
     }
 
-    /// Refuses a commit with so many bytes of changes, or returns the zeros that have to follow it.
-    pub(super) fn check_room(&mut self, bytes: u64, after: Usage) -> io::Result<u64> {
+    /// Its own bytes and the free ones.
+    pub(in crate::store) fn room(&mut self) -> u64 {
+        self.measure_free();
+        self.free.saturating_add(self.zeroed)
+    }
+
+    /// Refuses a commit with so many bytes of changes, or returns the zeros that have to follow it. `has_own` says
+    /// whether it writes a message of the application's.
+    pub(super) fn check_room(
+        &mut self,
+        bytes: u64,
+        after: Usage,
+        has_own: impl Fn() -> bool,
+    ) -> io::Result<u64> {
         self.measure_free();
         let needed = block::sealed_len(bytes) + after.reserve();
         // The reserve is there for this commit. In a store that has none yet, it may fit all the same.
@@ -91,7 +103,9 @@ impl Log {
         let growth = (self.len + needed).saturating_sub(self.zeroed);
         let removed = (self.len + bytes).saturating_sub(after.bytes);
         let left = self.free.checked_sub(growth);
-        let left = left.filter(|left| *left >= after.margin_after(self.usage, removed));
+        // Only a commit that is short of room is looked into.
+        let margin = |has_own| after.margin_after(self.usage, removed, has_own);
+        let left = left.filter(|left| *left >= margin(true) || *left >= margin(has_own()));
         self.free = left.ok_or_else(no_room)?;
         Ok(after.reserve())
     }

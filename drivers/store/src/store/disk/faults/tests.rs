@@ -105,6 +105,10 @@ fn own_messages_that_have_filled_the_disk_can_leave_while_the_next_is_refused() 
     sending.changes.extend([(keys[0], None), (barrier, None)]);
     bench.serve(sending);
     assert!(bench.durable.contains(&SESSION) && bench.durable.contains(&in_core));
+    // Like a request for a session, it is no message of the application's.
+    let request = key(RecordKind::Outbox.code(), 9_000);
+    bench.serve(puts(&[(request, LEN)]));
+    assert!(bench.durable.contains(&request));
     let sealed_again: Vec<_> = keys[1..20].iter().map(|key| (*key, LEN + 10)).collect();
     bench.durable.clear();
     bench.serve(puts(&sealed_again));
