@@ -50,6 +50,14 @@ def declined_offer(scene: Scene) -> None:
     await_listed(scene.door, "transfers", "cancelled", name=path.name)
 
 
+@situation("code blocked")
+def offer_of_a_blocked_sender(scene: Scene) -> None:
+    path = scene.file()
+    offer(scene.friend, scene.door, path)
+    scene.door.ask("block", address=scene.friend.address)
+    await_listed(scene.door, "transfers", "blocked", name=path.name)
+
+
 @situation("code unsendable", shared=True)
 def link_in_a_folder(scene: Scene) -> None:
     path = scene.file()

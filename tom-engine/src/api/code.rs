@@ -88,7 +88,7 @@ codes! {
     NodeStopped = "node_stopped", FINAL;
     /// The time is up without a proof, as when the recipient is away. The node goes on trying: do not send it again.
     Unproven = "unproven", FINAL;
-    /// A message's life has ended without a proof. It may still have arrived.
+    /// The life of a message, a post or a transfer has ended without a proof. It may still have arrived.
     Expired = "expired", RETRY;
     /// The anchor has no version left.
     LastAnchor = "last_anchor", FINAL;
@@ -135,7 +135,7 @@ codes! {
     /// No member that is online sends the post's file.
     NoSource = "no_source", RETRY;
 
-    /// Somebody has cancelled the transfer.
+    /// Somebody has cancelled the transfer. Its field `declined` says whether that was the recipient's answer to the offer.
     Cancelled = "cancelled", FINAL;
     /// A folder holds something that cannot be sent. `skip_unsendable` leaves that out.
     Unsendable = "unsendable", FINAL;
@@ -174,6 +174,8 @@ codes! {
     // New codes come last, since a program may have cast the others to numbers.
     /// That key is retired, since it was lost or stolen. Get a new invite from its person, and verify it.
     Retired = "retired", FINAL;
+    /// This node has blocked the offer's sender, who is not told. Within the offer's day, `unblock` brings it back.
+    Blocked = "blocked", FINAL;
 }
 
 impl fmt::Display for Code {

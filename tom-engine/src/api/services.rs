@@ -37,7 +37,7 @@ pub enum TransferState {
     Done,
     /// The transfer has stopped. The part that has arrived is kept.
     Failed,
-    /// The sender or the recipient has cancelled the transfer.
+    /// The transfer was cancelled or declined, or its age, a block or a retirement has ended it. Its code says which.
     Cancelled,
 }
 
@@ -162,6 +162,8 @@ replies! {
         error: Option<String>,
         /// Why the transfer has stopped, or what it waits for. It is null while it moves, and once it is done.
         code: Option<Code>,
+        /// Whether its recipient has declined the offer. The code is then `cancelled`.
+        declined: bool,
         /// When the transfer was sent, by its sender's clock, in Unix seconds.
         sent: u64,
         /// How many more transfers its sender has announced. The recipient knows this once the transfer is done.

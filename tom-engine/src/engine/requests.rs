@@ -264,6 +264,9 @@ impl<K: Keys> Engine<K> {
                 let peer = request.address.0;
                 rooms.ports.unblock(&mut messenger.base.outputs, peer);
                 messenger.network.seeker.set_blocked(peer, false);
+                if HAS_STREAMS {
+                    rooms.transfers.on_unblocked(messenger, &peer);
+                }
                 messenger.base.wake();
                 Handled::OK
             }

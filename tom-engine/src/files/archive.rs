@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use tom_core::time::UnixTime;
 
-use super::round::KEPT_FOR;
+use super::ends::OUTCOME_KEPT_FOR;
 use super::{Transfer, TransferId};
 use crate::context::Context;
 use crate::store_key::Kind;
@@ -47,7 +47,7 @@ impl Archive {
 
     /// Forgets those that are too old at this time, and then the oldest of too many.
     pub(super) fn trim(&mut self, cx: &mut dyn Context, time: UnixTime) {
-        let has_expired = |entry: &Entry| entry.moved.plus(KEPT_FOR) <= time;
+        let has_expired = |entry: &Entry| entry.moved.plus(OUTCOME_KEPT_FOR) <= time;
         let surplus = self.0.len().saturating_sub(MAX_ARCHIVED);
         let count = self.0.partition_point(has_expired).max(surplus);
         for entry in self.0.drain(..count) {

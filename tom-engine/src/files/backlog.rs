@@ -63,6 +63,11 @@ impl Backlog {
         self.0.iter().position(|entry| entry.id == *id)
     }
 
+    /// Whoever changes it has to [take](Self::take) it next.
+    pub(super) fn get_mut(&mut self, at: usize) -> &mut Transfer {
+        &mut self.0[at].transfer
+    }
+
     pub(super) fn take(&mut self, at: usize) -> Transfer {
         *self.0.remove(at).transfer
     }

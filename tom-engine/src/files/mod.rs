@@ -19,6 +19,7 @@ mod cause;
 mod comeback;
 mod comparison;
 mod contents;
+mod ends;
 mod job;
 mod listing;
 mod names;
@@ -95,8 +96,8 @@ pub(crate) struct Transfers {
     /// All but those in the backlog and the archive. A peer with offers in the backlog has unanswered ones in here.
     all: SortedMap<TransferId, Transfer>,
     backlog: Backlog,
-    /// When the backlog was last searched for offers that have expired.
-    swept: UnixTime,
+    /// When the backlog was last searched for offers that have to end.
+    swept: Option<UnixTime>,
     archive: Archive,
     queue: Queue,
     watchers: Watchers,
@@ -124,7 +125,7 @@ impl Transfers {
         Self {
             all: SortedMap::new(),
             backlog: Backlog::new(),
-            swept: UnixTime::from_secs(0),
+            swept: None,
             archive: Archive::new(),
             queue: Queue::new(),
             watchers: Watchers::new(),

@@ -104,6 +104,7 @@ impl Transfer {
         let was_accepted = !self.path.is_empty();
         match self.state {
             State::Done => self.queue_done(),
+            State::Cancelled if self.has_lapsed() => self.enter(State::Offered),
             State::Cancelled => self.queue_cancel(BY_USER),
             State::Failed if was_accepted => self.enter(State::Offered),
             State::Failed | State::Hashing | State::Offered | State::Moving => {}
@@ -126,8 +127,16 @@ impl Transfer {
             )),
             // Any other value counts as `BY_USER`.
             _ => {
+                let was_unanswered = self.code() == Some(Code::AwaitsAcceptance);
+                let is_declined = self.is_declined || (self.is_outgoing() && was_unanswered);
+                let why = if is_declined {
+                    "its recipient has declined it"
+                } else {
+                    "the other side has cancelled it"
+                };
                 self.enter(State::Cancelled);
-                self.error = Some(Cause::new(Code::Cancelled, "the other side has cancelled it"));
+                self.error = Some(Cause::new(Code::Cancelled, why));
+                self.is_declined = is_declined;
             }
         }
     }
@@ -251,16 +260,5 @@ impl Transfers {
         // At once, since the notice is confirmed before this room's next turn.
         offer.store(cx);
         self.all.insert(id, offer);
-    }
-
-    /// Drops the unanswered offers of a peer that is blocked.
-    pub(crate) fn forget_offers_from(&mut self, cx: &mut dyn Context, peer: &PublicKey) {
-        let offers = self
-            .all
-            .take_if(|_, transfer| transfer.peer == *peer && transfer.is_unanswered());
-        for (_, offer) in offers {
-            offer.unstore(cx);
-            self.watchers.answer(cx, &offer);
-        }
     }
 }

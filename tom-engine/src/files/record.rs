@@ -29,15 +29,20 @@ const STATES: [State; 6] = [
     State::Failed,
     State::Cancelled,
 ];
-/// The same for the cause of a failure.
-const CAUSES: [Code; 6] = [
+/// The same for the cause of an early end.
+const CAUSES: [Code; 9] = [
     Code::Failed,
     Code::Disk,
     Code::NameTaken,
     Code::SourceChanged,
     Code::Unsendable,
     Code::TooLarge,
+    Code::Retired,
+    Code::Expired,
+    Code::Blocked,
 ];
+/// The cause of an offer that was declined, which has no code of its own.
+const DECLINED: u8 = u8::MAX;
 /// An error may come from the driver and have any length, but a field's length has to fit two bytes.
 const MAX_ERROR_LEN: usize = 8_192;
 
@@ -80,7 +85,11 @@ impl Transfer {
         // The rest has to be shorter than a hash, since a sender's roots have no count.
         let code = self.error.as_ref().map(|cause| cause.code);
         let cause = CAUSES.iter().position(|cause| Some(*cause) == code);
-        record.push(cause.unwrap_or(0) as u8);
+        record.push(if self.is_declined {
+            DECLINED
+        } else {
+            cause.unwrap_or(0) as u8
+        });
         record.extend_from_slice(&self.sent.as_secs().to_le_bytes());
         record.extend_from_slice(&self.place.to_le_bytes());
         record.extend_from_slice(&self.more.to_le_bytes());
@@ -108,7 +117,8 @@ impl Transfer {
         } else {
             Side::Receiving(read_sink(&mut reader, contents.shape())?)
         };
-        let code = CAUSES.get(usize::from(reader.u8()?)).copied();
+        let cause_byte = reader.u8()?;
+        let code = CAUSES.get(usize::from(cause_byte)).copied();
         let cause = Cause::new(code.unwrap_or(Code::Failed), error);
         Some(Self {
             sent: UnixTime::from_secs(reader.u64()?),
@@ -117,6 +127,7 @@ impl Transfer {
             offer_message: reader.array().map(Reference),
             number,
             error: Some(cause).filter(|cause| !cause.text.is_empty()),
+            is_declined: cause_byte == DECLINED,
             path,
             is_from_contact,
             awaits_room: is_outgoing && state == State::Offered && !notice.is_empty(),

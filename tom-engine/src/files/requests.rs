@@ -5,7 +5,6 @@ use alloc::string::String;
 
 use tom_core::error::{Misuse, Refusal};
 
-use super::cause::Cause;
 use super::notices::BY_USER;
 use super::offer::Repeat;
 use super::sink::Sink;
@@ -34,10 +33,7 @@ pub(super) fn checked_path(path: &str) -> Result<String, RequestError> {
 }
 
 pub(super) fn unknown() -> RequestError {
-    RequestError::coded(
-        Code::NotFound,
-        "there is no such transfer; offers are kept for a day",
-    )
+    RequestError::coded(Code::NotFound, "there is no such transfer")
 }
 
 impl Transfers {
@@ -99,6 +95,11 @@ impl Transfers {
             // The same request again changes nothing.
             return Ok(transfer.describe());
         }
+        if let Some(why) = &transfer.error
+            && transfer.has_lapsed()
+        {
+            return Err(RequestError::coded(Code::NotFound, why.text.clone()));
+        }
         let is_waiting = matches!(transfer.state, State::Offered | State::Failed);
         if !is_incoming || !is_waiting {
             return Err(RequestError::input(
@@ -149,19 +150,10 @@ impl Transfers {
         if transfer.state != State::Hashing {
             transfer.queue_cancel(BY_USER);
         }
+        let is_declined = transfer.is_unanswered();
         transfer.enter(State::Cancelled);
+        transfer.is_declined = is_declined;
         Ok(transfer.describe())
-    }
-
-    /// Spec RET-6.
-    pub(crate) fn cancel_with_retired(&mut self, cx: &dyn Context) {
-        for transfer in self.all.values_mut() {
-            let has_ended = matches!(transfer.state, State::Done | State::Cancelled);
-            if !has_ended && cx.contacts().is_retired(&transfer.peer) {
-                transfer.enter(State::Cancelled);
-                transfer.error = Some(Cause::new(Code::Retired, "the other end's key is retired"));
-            }
-        }
     }
 
     pub(super) fn find(&mut self, Hex(id): &Hex) -> Result<&mut Transfer, RequestError> {

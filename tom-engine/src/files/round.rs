@@ -1,4 +1,4 @@
-//! This room's turn: every transfer goes on, those that are too old are forgotten, and all changes are reported.
+//! This room's turn: every transfer goes on, those that are too old end, and all changes are reported.
 
 use alloc::vec::Vec;
 
@@ -11,9 +11,7 @@ use crate::output::{FileJob, FileStep, Output};
 use crate::services::Services;
 use crate::streams::Streams;
 
-/// A transfer is forgotten this long after it last moved.
-pub(super) const KEPT_FOR: Span = Span::from_secs(24 * 3_600);
-/// That is wall time, for which there is no timer. So the room looks this often while it has any transfer.
+/// Transfers expire by wall time, for which there is no timer. So the room looks this often while it has any transfer.
 const SWEEP_EVERY: Span = Span::from_secs(600);
 /// The most transfers that have ended and are still listed.
 pub(super) const MAX_ENDED: usize = 256;
@@ -33,7 +31,7 @@ pub(super) struct Round<'a> {
     pub(super) has_changes: bool,
     /// Whether the unanswered offers may be others now.
     has_incoming_changes: bool,
-    watchers: &'a mut Watchers,
+    pub(super) watchers: &'a mut Watchers,
     last_ticket: u64,
     /// The earliest time for which a transfer has asked.
     wake_at: Option<Instant>,
@@ -108,7 +106,10 @@ impl Transfers {
             last_ticket: self.last_ticket,
             wake_at: None,
         };
-        self.run_or_forget_each(&mut round);
+        self.sweep(&mut round);
+        for transfer in self.all.values_mut() {
+            transfer.run(&mut round);
+        }
         self.make_offers(&mut round);
         self.comeback.run(&mut round, self.all.values());
         for transfer in self.all.values_mut() {
@@ -146,29 +147,6 @@ impl Transfers {
         share.clamp(MIN_BUFFERED_PIECES_EACH, MAX_BUFFERED_PIECES_EACH)
     }
 
-    fn run_or_forget_each(&mut self, round: &mut Round<'_>) {
-        let time = round.cx.steady_time(KEPT_FOR);
-        // One that has just changed gets a new time when it is reported.
-        let has_expired =
-            |transfer: &Transfer| !transfer.is_changed && transfer.moved.plus(KEPT_FOR) <= time;
-        self.archive.trim(round.cx, time);
-        if core::mem::replace(&mut self.swept, time) != time {
-            for at in (0..self.backlog.entries().len()).rev() {
-                if has_expired(&self.backlog.entries()[at].transfer) {
-                    self.backlog.take(at).forget(round);
-                }
-            }
-        }
-        self.all.retain(|_, transfer| {
-            if has_expired(transfer) {
-                transfer.forget(round);
-                return false;
-            }
-            transfer.run(round);
-            true
-        });
-    }
-
     /// Takes the ended transfers beyond [`MAX_ENDED`] off the list. Those that the user has wanted are archived.
     pub(super) fn unlist_surplus(&mut self, cx: &mut dyn Context) {
         // An end that has not been reported yet is not in the store either.
@@ -185,14 +163,5 @@ impl Transfers {
                 transfer.unstore(cx);
             }
         }
-    }
-}
-
-impl Transfer {
-    fn forget(&mut self, round: &mut Round<'_>) {
-        self.stop(round);
-        self.unstore(round.cx);
-        round.watchers.answer(round.cx, self);
-        round.has_changes = true;
     }
 }

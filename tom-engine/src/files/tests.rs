@@ -3,13 +3,16 @@
 use tom_core::time::{Instant, Span};
 
 use super::archive::MAX_ARCHIVED;
+use super::ends::{LIFE, OUTCOME_KEPT_FOR};
 use super::notices::MAX_OFFERS_OF_SENDER;
 use super::queue::MAX_QUEUED;
-use super::round::{KEPT_FOR, MAX_ENDED};
+use super::round::MAX_ENDED;
 use super::source::Source;
 use super::watchers::MAX_WATCHERS;
 use super::{Contents, MAX_WAITING, MAX_WITH_PEER, Side, Start, Transfer, Transfers};
-use crate::api::{Code, Hex, RequestError, RequestId, TransferState as State, reply, request};
+use crate::api::{
+    Code, Hex, Reply, RequestError, RequestId, TransferState as State, reply, request,
+};
 use crate::context::Context;
 use crate::context::bench::Bench;
 use crate::output::{FileAnswer, FileKind, FileStep, Found, Output};
@@ -97,7 +100,7 @@ impl End {
 }
 
 #[test]
-fn an_offer_that_comes_twice_is_listed_once_writes_nothing_and_is_forgotten_after_a_day() {
+fn an_offer_that_comes_twice_is_listed_once_writes_nothing_and_expires_after_a_day() {
     let mut sender = End::new(1);
     sender.send_file_to(2);
     for _ in ["scan", "read", "offer"] {
@@ -128,7 +131,10 @@ fn an_offer_that_comes_twice_is_listed_once_writes_nothing_and_is_forgotten_afte
     assert_eq!(listed[0].name, "note");
     assert_eq!(listed[0].size, FILE.len() as u64);
 
-    recipient.bench.now = Instant::ZERO.plus(Span::from_secs(24 * 3_600));
+    recipient.bench.now = Instant::ZERO.plus(LIFE);
+    recipient.run();
+    assert_eq!(recipient.transfers.list()[0].code, Some(Code::Expired));
+    recipient.bench.now = recipient.bench.now.plus(OUTCOME_KEPT_FOR);
     recipient.run();
     assert!(recipient.transfers.is_idle());
 }
@@ -153,7 +159,7 @@ fn a_transfer_that_was_not_scanned_before_a_restart_fails() {
 }
 
 #[test]
-fn the_oldest_outcomes_go_when_there_are_too_many_and_the_rest_after_a_day() {
+fn the_oldest_outcomes_go_when_there_are_too_many_and_the_rest_after_a_month() {
     let mut end = End::new(1);
     let count = (MAX_ENDED + MAX_ARCHIVED + 1) as u64;
     let ids: Vec<Hex> = (0..count).map(|it| end.restore(it, State::Done)).collect();
@@ -167,7 +173,9 @@ fn the_oldest_outcomes_go_when_there_are_too_many_and_the_rest_after_a_day() {
         State::Done
     );
 
-    end.bench.now = Instant::ZERO.plus(KEPT_FOR).plus(Span::from_secs(count));
+    end.bench.now = Instant::ZERO
+        .plus(OUTCOME_KEPT_FOR)
+        .plus(Span::from_secs(count));
     assert_eq!(end.run().len(), ids.len() - 1);
     assert!(end.transfers.is_idle());
 }
@@ -186,12 +194,17 @@ fn rounds_pass_over_offers_that_wait_until_those_expire() {
 
     assert!(end.status(&ids[100], true).unwrap().is_none());
     end.run();
-    end.bench.now = Instant::ZERO.plus(KEPT_FOR).plus(Span::from_secs(count));
+    end.bench.now = Instant::ZERO.plus(LIFE).plus(Span::from_secs(count));
     end.transfers
         .run(&mut end.bench, &mut end.streams, &mut end.services);
     let replies = end.bench.take_replies();
-    assert!(matches!(&replies[..], [Err(error)] if error.code() == Code::NotFound));
-    assert!(end.transfers.is_idle());
+    assert!(matches!(&replies[..], [Ok(Reply::Transfer(it))] if it.code == Some(Code::Expired)));
+    assert!(end.bench.take_sent().is_empty());
+    assert_eq!(end.transfers.list().len(), MAX_ENDED);
+    for id in [&ids[0], &ids[100], &ids[ids.len() - 1]] {
+        let outcome = end.status(id, true).unwrap().unwrap();
+        assert_eq!(outcome.code, Some(Code::Expired));
+    }
 }
 
 #[test]

@@ -35,6 +35,8 @@ pub(super) struct Transfer {
     pub(super) state: State,
     /// Why it has ended early, or why its recipient has stopped.
     pub(super) error: Option<Cause>,
+    /// Its recipient has cancelled it while it was only offered.
+    pub(super) is_declined: bool,
     /// By the sender's clock.
     pub(super) sent: UnixTime,
     /// A later transfer has a higher one.
@@ -83,6 +85,7 @@ impl Transfer {
             contents,
             state,
             error: None,
+            is_declined: false,
             sent: time,
             place: 0,
             more: 0,
@@ -153,6 +156,7 @@ impl Transfer {
     pub(super) fn enter(&mut self, state: State) {
         self.state = state;
         self.error = None;
+        self.is_declined = false;
         self.is_changed = true;
     }
 
@@ -182,11 +186,11 @@ impl Transfer {
         self.contents.shape().bytes_of(0..pieces).end
     }
 
-    fn code(&self) -> Option<Code> {
+    pub(super) fn code(&self) -> Option<Code> {
         match self.state {
             State::Done => None,
             State::Cancelled => match self.error.as_ref().map(|cause| cause.code) {
-                Some(Code::Retired) => Some(Code::Retired),
+                code @ Some(Code::Retired | Code::Expired | Code::Blocked) => code,
                 Some(_) | None => Some(Code::Cancelled),
             },
             State::Failed => self.error.as_ref().map(|cause| cause.code),
@@ -215,6 +219,7 @@ impl Transfer {
             state: self.state,
             error: self.error.as_ref().map(|cause| cause.text.clone()),
             code: self.code(),
+            declined: self.is_declined,
             sent: self.sent.as_secs(),
             more: self.more,
             path: self.local_path(),
@@ -292,7 +297,7 @@ impl Transfer {
         }
     }
 
-    /// Writes its record. The day for which it is kept begins anew.
+    /// Writes its record. The time for which it is kept begins anew.
     pub(super) fn store(&mut self, cx: &mut dyn Context) {
         self.moved = cx.time();
         cx.store(Kind::Transfer.key(&self.id), self.to_record());

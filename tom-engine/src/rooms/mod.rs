@@ -125,8 +125,9 @@ impl Rooms {
     pub(crate) fn drop_peer(&mut self, cx: &mut dyn Context, peer: &PublicKey) {
         self.streams.drop_peers(&|other| other == peer);
         self.services.recheck_visits();
-        self.transfers.forget_offers_from(cx, peer);
+        self.transfers.on_blocked(peer);
         self.groups.forget_invitations_from(cx, peer);
+        cx.wake();
     }
 
     /// Whether a transfer or a group names this peer, so that the engine may have written to it unasked.

@@ -73,7 +73,7 @@ impl Rooms {
         let contacts = cx.contacts();
         self.streams.drop_peers(&|peer| contacts.is_retired(peer));
         self.services.revoke_from_retired(cx);
-        self.transfers.cancel_with_retired(cx);
+        self.transfers.on_retired();
         self.groups.on_retired(cx);
         cx.wake();
     }

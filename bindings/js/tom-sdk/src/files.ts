@@ -73,8 +73,8 @@ export class Files {
   }
 
   /**
-   * Waits until the recipient has the whole transfer, verified and durable. Throws if it fails or is cancelled. The
-   * outcome is known while you hold what `offer` or `accept` has returned; the node keeps its last 16,384 for a day.
+   * Waits until the recipient has the whole transfer, verified and durable. Throws if it ends in another way. The
+   * outcome is known while you hold what `offer` or `accept` has returned; the node keeps its last 16,384.
    */
   async done(
     id: string,

@@ -112,7 +112,7 @@ fn an_offer_and_an_invitation_are_announced_and_can_be_declined() {
     ui.sees(&["ben offers \"map.txt\"", "/accept"]);
     ui.press("Tab");
     ui.enters("/decline");
-    ui.sees(&["file, 5 B: cancelled"]);
+    ui.sees(&["file, 5 B: declined"]);
 
     ben.ok(&["group", "create", "club"]);
     ben.ok(&["group", "invite", "club", "ann"]);

@@ -76,6 +76,7 @@ crate::answers! {
         /// `None` for a post's file, which has no transfer of its own.
         state: Option<TransferState>,
         error: String,
+        declined: bool,
         path: Option<String>,
     }
 }

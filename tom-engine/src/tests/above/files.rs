@@ -218,16 +218,6 @@ fn a_transfer_is_served_only_to_its_recipient() {
 }
 
 #[test]
-fn a_cancelled_offer_ends_at_both_ends_and_is_forgotten_after_a_day() {
-    let mut net = offered();
-    let id = net.transfers(3)[0].id.clone();
-    net.ok(3, request::CancelTransfer::new(id));
-    net.reach(1, State::Cancelled);
-    (0..25).for_each(|_| net.run(3_600));
-    assert!(net.transfers(1).is_empty() && net.transfers(3).is_empty());
-}
-
-#[test]
 fn offers_have_a_share_for_each_sender_and_strangers_leave_room_for_contacts() {
     let mut net = star([1, 3].into_iter().chain(10..15));
     net.send(3, 1, b"hi");

@@ -140,5 +140,7 @@ fn whoever_waits_for_an_offer_of_a_blocked_peer_is_told() {
     net.run(5);
     assert!(!net.has_reply(3, end) && !net.has_reply(3, more));
     net.ok(3, request::Block::new(address(1)));
-    assert_eq!(net.finish(3, end).unwrap_err().code(), Code::NotFound);
+    let ended = reply_of!(Transfer, net.finish(3, end));
+    assert_eq!(ended.code, Some(Code::Blocked));
+    assert!(reply_of!(Transfers, net.finish(3, more)).is_empty());
 }

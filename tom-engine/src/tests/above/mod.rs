@@ -20,6 +20,7 @@ mod handover;
 mod hybrid;
 mod many_files;
 mod merging;
+mod offer_ends;
 mod people;
 mod ports;
 mod retirement;

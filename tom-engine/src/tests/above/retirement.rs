@@ -19,7 +19,7 @@ fn statement(number: u8) -> Statement {
     Statement::sign(&SoftKeys::from_seed([number; 32]))
 }
 
-fn retire(number: u8, tell: &[u8]) -> request::Retire {
+pub(super) fn retire(number: u8, tell: &[u8]) -> request::Retire {
     let tell = tell.iter().copied().map(address).collect();
     request::Retire::new(statement(number).to_text()).tell(tell)
 }

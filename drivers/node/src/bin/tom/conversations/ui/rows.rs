@@ -1,6 +1,7 @@
 //! How an entry looks. Only its first row begins at the margin, so nobody's text can pass for one.
 
 use indicatif::DecimalBytes;
+use jiff::Timestamp;
 use ratatui::style::Stylize;
 use ratatui::text::{Line, Span};
 use tom::MessageState;
@@ -8,7 +9,9 @@ use tom::api::TransferState;
 use tom::api::from_json::Named;
 
 use super::model::Model;
-use crate::conversations::conversation::{Attachment, DeliveryState, Entry, Route, is_person};
+use crate::conversations::conversation::{
+    Attachment, DeliveryState, Entry, POST_LIFE_SECS, Route, is_person,
+};
 use crate::shared::output::say;
 use crate::shared::output::text::{clock, harmless_line};
 use crate::tools::trace;
@@ -81,6 +84,8 @@ fn state(entry: &Entry) -> Span<'static> {
         );
         return if entry.is_delivered() {
             format!("✓ {proven}").green()
+        } else if entry.time + POST_LIFE_SECS <= Timestamp::now().as_second() {
+            format!("✗ expired, {proven}").red()
         } else {
             format!("… {proven}").yellow()
         };
@@ -121,6 +126,10 @@ fn file(file: &Attachment, is_own: bool) -> String {
             format!("✓ saved as {:?}", file.path.as_deref().unwrap_or_default())
         }
         Some(TransferState::Failed) => format!("stopped: {}", file.error.replace('\n', " ")),
+        Some(TransferState::Cancelled) if file.declined => "declined".into(),
+        Some(TransferState::Cancelled) if !file.error.is_empty() => {
+            format!("ended: {}", file.error)
+        }
         Some(state) => state.name().to_owned(),
     };
     format!("file, {}: {state}", DecimalBytes(file.size))

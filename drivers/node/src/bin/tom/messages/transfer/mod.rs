@@ -90,7 +90,11 @@ fn describe(transfer: &Transfer) -> String {
 
 /// Its state, and its error if it has one.
 fn state_of(transfer: &Transfer) -> String {
-    let state = transfer.state.name();
+    let state = match transfer.code {
+        _ if transfer.declined => "declined",
+        Some(code) if transfer.state == TransferState::Cancelled => code.name(),
+        _ => transfer.state.name(),
+    };
     match &transfer.error {
         Some(why) => format!("{state}: {}", say::printable(why)),
         None => state.to_owned(),

@@ -204,7 +204,7 @@ impl Tool for GetFile {
         let folder = Folder::of(server)?;
         // The sender can talk a model into it, and an assistant's own settings are such files.
         let all = ask(&server.common, request::Transfers::new()).await?.typed;
-        let unknown = "there is no such transfer; offers are kept for a day";
+        let unknown = "there is no such transfer";
         let offer = all
             .iter()
             .find(|offer| offer.id.to_string().eq_ignore_ascii_case(&self.transfer))
