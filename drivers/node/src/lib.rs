@@ -186,9 +186,9 @@
 //!
 //! # Groups
 //!
-//! A group has an owner, and members who have [accepted](api::request::AcceptInvitation) an invitation. Members keep
-//! each post for a day, so one who was offline catches up. A post is delivered to a member only once that member has
-//! proven it.
+//! A group has an owner, and members who have [accepted](api::request::AcceptInvitation) an invitation. Members pass
+//! each post on for a day, so one who was offline catches up. A post is delivered to a member only once that member has
+//! proven it. It then stays there until it is handled: asking for the posts `after` a place confirms those up to it.
 //!
 //! ```no_run
 //! # async fn example(node: tom::Client, friend: tom::Address) -> Result<(), tom::Error> {
@@ -200,8 +200,16 @@
 //!
 //! // Once the friend has accepted:
 //! let own = node.request(Post::new(group.clone(), Hex("Sunday?".into()))).await?;
-//! for post in node.request(Posts::new(group.clone()).after(own.place).wait(true)).await? {
-//!     println!("{}: {}", post.author, String::from_utf8_lossy(&post.hex.0));
+//! let mut handled = 0;
+//! loop {
+//!     let page = node.request(Posts::new(group.clone()).after(handled)).await?;
+//!     if page.is_empty() {
+//!         break;
+//!     }
+//!     for post in page {
+//!         println!("{}: {}", post.author, String::from_utf8_lossy(&post.hex.0));
+//!         handled = post.place;
+//!     }
 //! }
 //! for proof in node.request(Proofs::new(group, own.id)).await? {
 //!     println!("{} has it: {}", proof.address, proof.proven);

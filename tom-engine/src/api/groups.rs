@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use serde::Serialize;
 
 use super::reply::replies;
-use super::{Address, Hex};
+use super::{Address, Code, Hex};
 
 /// The state of this node's membership in a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -60,6 +60,10 @@ replies! {
         /// A retired key that can still change the members. Meanwhile this node neither posts nor takes posts. If it is the owner's or the founder's, start a new group.
         #[serde(skip_serializing_if = "Option::is_none")]
         retired_admin: Option<Address>,
+        /// How many of the others' posts no program has handled yet.
+        unread: u32,
+        /// The oldest 16 of this node's posts that have expired without every proof. Each is listed until `proofs` is asked about it.
+        expired_posts: Vec<Hex>,
     }
     /// Somebody in a group.
     Member {
@@ -70,7 +74,7 @@ replies! {
         /// Whether their node has dropped this node's invitation, because it holds too many. Invite them again later.
         dropped: bool,
     }
-    /// A post in a group. Each member keeps it for a day.
+    /// A post in a group. Members pass it on for a day. One that has proven it keeps it until it is handled.
     Post {
         /// The post's id.
         id: Hex,
@@ -110,6 +114,8 @@ replies! {
         address: Address,
         /// Whether the member's node has stored the post, and has proven that with a receipt.
         proven: bool,
+        /// Why there is no proof: `unproven` while the node goes on trying, `expired` after the post's day, or `retired`.
+        code: Option<Code>,
     }
     /// A topic that this node has subscribed to.
     Subscription {

@@ -47,7 +47,7 @@ pub use values::{Address, Hex, Id, Protection, Role, State};
 pub use wrong_name::wrong_name;
 
 /// The version of the vocabulary. A release that adds a request, a field or a value raises it.
-pub const VERSION: u32 = 6;
+pub const VERSION: u32 = 7;
 
 /// Pairs a request with its [`Output::Reply`](crate::Output::Reply). An engine numbers its requests from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -328,7 +328,7 @@ requests! {
     }
     /// Lists offers and transfers of files, oldest first. Of those that have ended, it has only the last 256.
     [skip] "transfers" Transfers -> Vec<reply::Transfer> {}
-    /// Returns one transfer, also if `transfers` no longer lists it. The node keeps the last 16,384 outcomes for a day.
+    /// Returns one transfer, also if `transfers` no longer lists it. The node keeps the last 16,384 outcomes for 30 days, but that of a file that it has received for a day.
     [skip] "transfer_status" TransferStatus -> reply::Transfer {
         /// The transfer's id.
         transfer: Hex,
@@ -401,14 +401,15 @@ requests! {
         /// The post's bytes: at most 16,384, or 800 if a member is on a radio.
         hex: Hex,
     }
-    /// Returns a group's next posts in the order of arrival, including this node's own. Repeat the request for more.
+    /// Returns a group's next posts in the order of arrival, including this node's own. Repeat the request for more. A post stays for its day, and then until it is handled.
     [skip] "posts" Posts -> Vec<reply::Post> {
         /// The group's id.
         group: Hex,
         [/** The `place` of the last post that you have seen. Default: 0, which starts at the oldest. */ after: u64],
         [/** Whether to wait until there is at least one post. */ wait: bool],
+        [/** The `place` up to which you have handled every post. Default: `after`. Give 0 to look without confirming any. */ handled: Option<u64>],
     }
-    /// Says for each member of a group whether it has proven that it has one of this node's posts.
+    /// Says for each member of a group whether it has proven that it has one of this node's posts. That is also known after the post's day, for the last 1,024 in each group.
     [skip] "proofs" Proofs -> Vec<reply::Proof> {
         /// The group's id.
         group: Hex,

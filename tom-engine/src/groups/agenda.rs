@@ -44,7 +44,7 @@ impl Agenda {
     /// Lists what the changed posts need. Restored ones come in any order, so they get their serials only here.
     pub(super) fn update(&mut self, posts: &mut HeldPosts) {
         while let Some((_, id)) = self.changed.pop_first() {
-            let Some(held) = posts.get_mut(&id) else {
+            let Some(held) = posts.get_mut(&id).filter(|held| !held.is_over) else {
                 continue;
             };
             let serial = *held.serial.get_or_insert_with(|| self.new_serial(id));

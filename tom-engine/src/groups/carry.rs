@@ -154,7 +154,7 @@ impl Group {
     /// Takes the next step of a post's plan if it is due.
     fn follow_plan(&mut self, cx: &mut dyn Context, id: &ShortId) {
         let now = cx.now();
-        let Some(held) = self.posts.all.get_mut(id) else {
+        let Some(held) = self.posts.all.get_mut(id).filter(|held| !held.is_over) else {
             return;
         };
         self.posts.agenda.note_change(held);

@@ -17,7 +17,7 @@ use crate::wire::roster::{ENTRY_LEN, EntryBytes};
 
 /// A node that has left asks to be removed for this long.
 const LEAVING_FOR: Span = DAY.times(30);
-/// Any other group of which this node is no member is kept for this long.
+/// Any other group of which this node is no member is kept for this long, and until its posts are read.
 const KEPT_FOR: Span = DAY.times(2);
 /// The pause between announcements grows by this with each member, so that a crowd that joins costs few.
 const PAUSE_PER_MEMBER: Span = Span::from_millis(20);
@@ -58,7 +58,7 @@ impl Group {
             kept_for = LEAVING_FOR;
         }
         let is_overdue = cx.steady_time(kept_for) >= self.part.since.plus(kept_for);
-        if self.state != GroupState::Member && is_overdue {
+        if self.state != GroupState::Member && is_overdue && !self.awaits_reader() {
             Fate::Forget
         } else {
             Fate::Keep

@@ -105,6 +105,11 @@ impl Group {
         self.current.number_of(key).is_some()
     }
 
+    /// Whether it has proven posts that are unread. A user who leaves gives those up. Spec GRP-31.
+    pub(super) const fn awaits_reader(&self) -> bool {
+        self.posts.unread.used > 0 && !self.part.has_left()
+    }
+
     /// Whether this key is the owner or the inviter, or has ever been added.
     pub(super) fn has_heard_of(&self, peer: &PublicKey) -> bool {
         let adds_peer =

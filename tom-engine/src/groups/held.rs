@@ -10,7 +10,7 @@ use super::addressees::Addressees;
 use super::bits::Bits;
 use super::frames::Route;
 use super::serials::Serial;
-use crate::wire::group::{ENTRIES, Post};
+use crate::wire::group::{BYTES, ENTRIES, Post};
 use crate::wire::roster::ShortId;
 use crate::wire::{Hash, prefix};
 
@@ -31,6 +31,19 @@ pub(super) enum Plan {
     },
     /// It leaves the post to others until then, and offers it afterwards.
     StandBy(Instant),
+}
+
+/// For how long a post stays, and as what. It is stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Keeping {
+    /// For its day, and then for as long as it is unread.
+    UntilHandled,
+    /// The unread posts have left it no room. It is passed on like any other, but not proven while it is unread.
+    ForItsDay,
+    /// An own post after its day, with its hash in the place of its body.
+    Outcome,
+    /// The same, if a receipt is lacking and no program has learnt of that.
+    NewOutcome,
 }
 
 #[derive(Debug)]
@@ -60,8 +73,12 @@ pub(super) struct Held {
     /// If this node is the hub: its shadow and its candidate.
     pub(super) standbys: Vec<usize>,
     pub(super) plan: Plan,
-    /// The bytes of the budget that it takes.
-    pub(super) cost: usize,
+    pub(super) keeping: Keeping,
+    /// Its day is over, so that only this node's application may get it.
+    pub(super) is_over: bool,
+    /// What it takes of each of the two budgets.
+    pub(super) cost: Option<usize>,
+    pub(super) unread_cost: Option<usize>,
 }
 
 impl Held {
@@ -90,10 +107,8 @@ impl Held {
         } else {
             Bits::default()
         };
-        let bytes = post.to_bytes();
         Some(Self {
-            cost: OVERHEAD + bytes.len() + count / ADDRESSEES_PER_BYTE,
-            bytes,
+            bytes: post.to_bytes(),
             signature,
             hash: post.hash(group),
             kind: post.kind,
@@ -109,7 +124,16 @@ impl Held {
             queue: Bits::default(),
             standbys: Vec::new(),
             plan: Plan::Nothing,
+            keeping: Keeping::UntilHandled,
+            is_over: false,
+            cost: None,
+            unread_cost: None,
         })
+    }
+
+    /// The bytes that it counts for in a budget.
+    pub(super) fn size(&self) -> usize {
+        OVERHEAD + self.bytes.len() + self.to.members.len() / ADDRESSEES_PER_BYTE
     }
 
     pub(super) fn id(&self) -> ShortId {
@@ -136,6 +160,15 @@ impl Held {
     /// The application never sees a post that announces entries.
     pub(super) const fn is_for_application(&self) -> bool {
         self.kind != ENTRIES
+    }
+
+    /// Whether it is another's post that the application gets. It gets none with a malformed offer.
+    pub(super) fn is_for_reader(&self) -> bool {
+        !self.is_own() && (self.kind == BYTES || self.contents().is_some())
+    }
+
+    pub(super) const fn is_outcome(&self) -> bool {
+        matches!(self.keeping, Keeping::Outcome | Keeping::NewOutcome)
     }
 
     pub(super) fn is_addressed_to(&self, member: &PublicKey) -> bool {

@@ -47,7 +47,7 @@ impl HeldPosts {
         self.by_id.values().inspect(|_| self.count_visit())
     }
 
-    /// Those with a higher place, oldest first.
+    /// Those with a higher place, oldest first. Outcomes are not among them.
     pub(super) fn after(&self, place: u64) -> impl Iterator<Item = &Held> {
         let later = (Bound::Excluded((place, HIGHEST_ID)), Bound::Unbounded);
         self.by_place
@@ -55,6 +55,7 @@ impl HeldPosts {
             .filter_map(|(_, id)| self.get(id))
     }
 
+    /// Of those within their day.
     pub(super) fn first_to_expire(&self) -> Option<&Held> {
         let (_, id) = self.by_expiry.first()?;
         self.get(id)
@@ -62,8 +63,12 @@ impl HeldPosts {
 
     pub(super) fn insert(&mut self, held: Held) -> &mut Held {
         let id = held.id();
-        self.by_place.insert((held.place, id));
-        self.by_expiry.insert((held.expiry.into(), id));
+        if !held.is_outcome() {
+            self.by_place.insert((held.place, id));
+        }
+        if !held.is_over {
+            self.by_expiry.insert((held.expiry.into(), id));
+        }
         self.by_id.entry(id).or_insert(held)
     }
 

@@ -6,7 +6,9 @@
 //! - The node acts as a member only while its user consents, whatever the roster says.
 //! - A post goes only to those who were members at its view, and still are.
 //! - A receipt leaves only once its post is durable, and an author believes nothing but receipts.
-//! - The posts of all groups together stay within one budget.
+//! - A proven post stays until a program has handled it, but goes to no other member after its day.
+//! - The posts of all groups share two budgets: one for those within their day, and one for the unread ones. So a
+//!   node whose program reads nothing still serves its groups.
 //! - The work for a post does not grow with the number of posts held.
 //!
 //! | files | what they do |
@@ -16,7 +18,7 @@
 //! | `invitations`, `inviting`, `membership`, `admins`, `owners`, `duties`, `addressees`, `retired` | say who is in a group |
 //! | `sync`, `here`, `wanted` | catch up with other members |
 //! | `writing`, `taking`, `carry`, `receipts`, `peers` | bring a post to each member, and its receipts back |
-//! | `posts`, `held_posts`, `held`, `bits` | hold the posts |
+//! | `posts`, `held_posts`, `held`, `bits`, `budget`, `keeping` | hold the posts, and the outcomes of own ones |
 //! | `agenda`, `serials` | find the posts that need work |
 //! | `files/` | post a file, serve it, and get one |
 
@@ -24,6 +26,7 @@ mod addressees;
 mod admins;
 mod agenda;
 mod bits;
+mod budget;
 mod carry;
 mod duties;
 mod files;
@@ -34,6 +37,7 @@ mod held_posts;
 mod here;
 mod invitations;
 mod inviting;
+mod keeping;
 mod membership;
 mod owners;
 mod peers;
@@ -97,7 +101,7 @@ pub(crate) struct Groups {
 }
 
 impl Groups {
-    /// All posts together may take `budget` bytes.
+    /// The posts within their day may take `budget` bytes, and so may the unread ones.
     pub(crate) fn new(rng: Drbg, budget: usize) -> Self {
         Self {
             table: Table::new(budget),

@@ -1,25 +1,21 @@
-//! The posts that a member holds in one group, and the room for them. Spec: groups, "Limits".
+//! The posts that a member holds in one group, and what other members may get of them.
 
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
 
 use tom_core::identity::PublicKey;
-use tom_core::time::{Instant, Span};
+use tom_core::time::Instant;
 
 use super::addressees::Addressees;
 use super::agenda::Agenda;
-use super::held::Held;
+use super::budget::Budget;
+use super::held::{Held, Keeping};
 use super::held_posts::HeldPosts;
 use super::taking::Arrival;
-use super::{DAY, record};
-use crate::context::{Alarm, Context};
-use crate::sorted::SortedMap;
 use crate::wire::group::{Post, Sums};
-use crate::wire::roster::{Member, ShortId};
+use crate::wire::roster::ShortId;
 
 const MAX_HELD_BACK: usize = 32;
-/// What an addressee takes in a list of members, and in its ranking.
-const ADDRESSEE_COST: usize = size_of::<Member>() + size_of::<usize>();
 /// A HERE has a sum of this many bytes for each hour in which posts expire. Spec GRP-10.
 const SUM_LEN: usize = 4;
 const SUM_COUNT: usize = size_of::<Sums>() / SUM_LEN;
@@ -44,89 +40,57 @@ pub(super) struct Posts {
     pub(super) last_place: u64,
     /// When the group was read from the store, which may have lost posts that a reader has seen.
     pub(super) restored_at: Option<Instant>,
-    /// What the other groups leave of the budget. The table sets it whenever it hands the group out.
-    pub(super) allowance: usize,
-    /// What these posts take of the budget: together, and for each author.
-    pub(super) used: usize,
-    used_by: SortedMap<PublicKey, usize>,
-    /// How many posts share each list of members, by its serial.
-    list_users: BTreeMap<u64, u64>,
+    /// Those within their day.
+    pub(super) live: Budget,
+    /// The unread ones that are kept until they are handled, within their day or after it.
+    pub(super) unread: Budget,
+    /// All unread ones, also those that have found no room there.
+    pub(super) unread_count: usize,
+    /// The place up to which a program has handled them.
+    pub(super) handled: u64,
+    /// The own posts whose day is over, by their [rank](Held::rank_as_outcome).
+    pub(super) outcomes: BTreeSet<(u64, ShortId)>,
 }
 
 impl Posts {
-    /// The first post at a view also pays for its list of members.
-    fn cost_of(&self, new: &Held) -> usize {
-        if self.list_users.contains_key(&new.to.serial) {
-            new.cost
-        } else {
-            new.cost + new.to.members.len() * ADDRESSEE_COST
-        }
-    }
-
-    /// An author gets no more than stays free, and a group no more than twice that. So neither can take all.
-    pub(super) fn has_room(&self, new: &Held) -> bool {
-        let Some(free) = self.allowance.checked_sub(self.used + self.cost_of(new)) else {
-            return false;
-        };
-        let used_by_author = self.used_by.get(&new.author_key()).copied().unwrap_or(0);
-        used_by_author < free && self.used < 2 * free
-    }
-
     pub(super) fn insert(&mut self, mut held: Held) -> &mut Held {
-        held.cost = self.cost_of(&held);
-        self.used += held.cost;
-        *self.used_by.entry(held.author_key()).or_default() += held.cost;
+        if self.is_unread(&held) {
+            self.unread_count += 1;
+            if held.keeping == Keeping::UntilHandled {
+                held.unread_cost = Some(self.unread.charge(&held));
+            }
+        }
+        if held.is_outcome() {
+            self.outcomes.insert(held.rank_as_outcome());
+        }
+        if !held.is_over {
+            held.cost = Some(self.live.charge(&held));
+            self.agenda.note_change(&held);
+        }
         if let Some(post) = held.post() {
             self.last_clock = self.last_clock.max(post.clock);
         }
         self.last_place = self.last_place.max(held.place);
-        *self.list_users.entry(held.to.serial).or_default() += 1;
-        self.agenda.note_change(&held);
         self.all.insert(held)
     }
 
-    pub(super) fn remove(&mut self, id: &ShortId) {
-        let Some(held) = self.all.remove(id) else {
-            return;
-        };
-        self.used -= held.cost;
-        if let Some(used) = self.used_by.get_mut(&held.author_key()) {
-            *used -= held.cost;
-        }
-        self.used_by.retain(|_, used| *used > 0);
+    pub(super) fn remove(&mut self, id: &ShortId) -> Option<Held> {
+        let mut held = self.all.remove(id)?;
+        let (cost, unread_cost) = (held.cost.take(), held.unread_cost.take());
+        self.live.refund(&held, cost);
+        self.unread.refund(&held, unread_cost);
+        self.unread_count -= usize::from(self.is_unread(&held));
         self.unsaved.remove(id);
         self.agenda.forget(&held);
-        let list = held.to.serial;
-        if let Some(users) = self.list_users.get_mut(&list) {
-            *users -= 1;
-            if *users == 0 {
-                self.list_users.remove(&list);
-            }
-        }
-    }
-
-    /// Erases those that have expired, and sets the alarm for the next. Spec GRP-18.
-    pub(super) fn purge(&mut self, cx: &mut dyn Context, group: &ShortId, alarm: &mut Alarm) {
-        let time = cx.steady_time(DAY).as_secs();
-        while let Some(held) = self.all.first_to_expire()
-            && u64::from(held.expiry) <= time
-        {
-            let id = held.id();
-            self.remove(&id);
-            record::unstore_post(cx, group, &id);
-        }
-        if let Some(held) = self.all.first_to_expire() {
-            let time_ms = 1_000 * time + cx.unix_ms() % 1_000;
-            let left_ms = (1_000 * u64::from(held.expiry)).saturating_sub(time_ms);
-            alarm.ring_by(cx.now().plus(Span::from_millis(left_ms.max(1))));
-        }
+        Some(held)
     }
 
     /// How many of the application's own posts lack the receipt of somebody who is still a member.
     pub(super) fn count_unproven(&self, current: &Addressees) -> usize {
         let is_unproven = |held: &&Held| {
             let is_member = |number| current.number_of(&held.key_of(number)).is_some();
-            held.is_own() && held.is_for_application() && held.owed.iter().any(is_member)
+            let is_under_way = held.is_own() && held.is_for_application() && !held.is_over;
+            is_under_way && held.owed.iter().any(is_member)
         };
         self.all.iter().filter(is_unproven).count()
     }
@@ -150,9 +114,9 @@ impl Posts {
 
     /// The posts that any member may pass on to this one.
     fn signed_for<'a>(&'a self, member: &'a PublicKey) -> impl Iterator<Item = &'a Held> {
-        self.all
-            .iter()
-            .filter(|held| held.signature.is_some() && held.is_addressed_to(member))
+        self.all.iter().filter(|held| {
+            !held.is_over && held.signature.is_some() && held.is_addressed_to(member)
+        })
     }
 
     /// Spec GRP-10.
@@ -193,7 +157,7 @@ impl Posts {
     /// Queues a copy of each post that the member asks for and may have. Spec GRP-11.
     pub(super) fn on_want(&mut self, member: &PublicKey, ids: &[ShortId]) {
         for id in ids {
-            let Some(held) = self.all.get_mut(id) else {
+            let Some(held) = self.all.get_mut(id).filter(|held| !held.is_over) else {
                 continue;
             };
             if held.signature.is_none() && !held.is_own() {

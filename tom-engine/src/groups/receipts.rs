@@ -8,7 +8,7 @@ use tom_core::time::{Instant, Span};
 use super::carry::AUTHOR_WAITS;
 use super::frames::{Route, tell_live, tell_stored};
 use super::group::Group;
-use super::held::{Held, Plan};
+use super::held::{Held, Keeping, Plan};
 use super::{DAY, record};
 use crate::api::{Event, Hex};
 use crate::context::Context;
@@ -75,6 +75,10 @@ impl Receipts {
         if held.is_own() || !held.is_addressed_to(&route.peer) {
             return;
         }
+        if held.keeping == Keeping::ForItsDay {
+            // It may be erased unread. Its keepers go on asking. Spec GRP-31.
+            return;
+        }
         if !held.is_durable && !planted!(proves_before_storing) {
             // Only the first who asks is remembered. Any other offers the post again.
             held.receipt_for.get_or_insert(route);
@@ -133,6 +137,10 @@ impl Group {
                 members.push(held.key_of(number).into());
             }
             self.take_receipt(cx.now(), &from, claim);
+            if (self.posts.all.get(&claim.post)).is_some_and(|held| held.owed.is_empty()) {
+                // The last receipt may come after the post's day, as when this node was off.
+                self.posts.settle_outcome(cx, &self.id, &claim.post);
+            }
         }
         for (id, members) in proven {
             cx.emit(Event::Proven {
@@ -168,8 +176,10 @@ impl Group {
         };
         self.receipts.report_by(now.plus(collect_for));
 
-        if matches!(held.plan, Plan::HandOver { hub, .. } if hub == number) {
-            // The hub has taken over.
+        if let Plan::HandOver { hub, .. } = held.plan
+            && (hub == number || held.key_of(hub) == *sender)
+        {
+            // The hub has taken over. One that is full of unread posts shows that only by the receipts of others.
             let wait = if planted!(author_stops) {
                 DAY
             } else {

@@ -9,7 +9,7 @@ use tom_core::time::UnixTime;
 use super::Groups;
 use super::bits::Bits;
 use super::group::{Group, Part};
-use super::held::Held;
+use super::held::{Held, Keeping};
 use super::invitations::Invitation;
 use super::inviting::Invited;
 use crate::StoreKey;
@@ -24,6 +24,17 @@ const LAYOUT: u8 = 1;
 /// Where in a key the group's id begins, and where the record's name does.
 const GROUP_AT: usize = 1;
 const NAME_AT: usize = GROUP_AT + size_of::<ShortId>();
+
+/// A post's record has a byte with this bit if the post is signed. The other bits are a place in `KEEPINGS`.
+const SIGNED: u8 = 1;
+const KEEPINGS: [Keeping; 4] = [
+    Keeping::UntilHandled,
+    Keeping::ForItsDay,
+    Keeping::Outcome,
+    Keeping::NewOutcome,
+];
+/// In the place of a post's id, this names the record that says how far the posts are handled.
+const HANDLED: ShortId = [0; 8];
 
 /// What a key says after its kind.
 #[derive(Clone, Copy, Debug)]
@@ -113,6 +124,7 @@ pub(super) fn unstore_group(cx: &mut dyn Context, group: &Group) {
     for held in group.posts.all.iter() {
         unstore_post(cx, &group.id, &held.id());
     }
+    cx.unstore(key(Kind::Owed, &group.id, &HANDLED));
     for invited in group.invited.keys() {
         unstore_invited(cx, &group.id, invited);
     }
@@ -184,9 +196,11 @@ pub(super) fn unstore_invitation(cx: &mut dyn Context, invitation: &Invitation) 
 }
 
 pub(super) fn store_post(cx: &mut dyn Context, group: &ShortId, held: &Held) {
+    let keeping = KEEPINGS.iter().position(|it| *it == held.keeping);
+    let flags = (keeping.unwrap_or(0) as u8) << 1 | u8::from(held.signature.is_some());
     let fields: [&[u8]; 4] = [
         &held.place.to_le_bytes(),
-        &[held.signature.is_some().into()],
+        &[flags],
         held.signature.as_slice().as_flattened(),
         &held.bytes,
     ];
@@ -195,8 +209,8 @@ pub(super) fn store_post(cx: &mut dyn Context, group: &ShortId, held: &Held) {
 
 fn read_post(reader: &mut Reader<'_>, group: &mut Group, own: &PublicKey) -> Option<Held> {
     let place = reader.u64()?;
-    let is_signed = reader.flag()?;
-    let signature = if is_signed {
+    let flags = reader.u8()?;
+    let signature = if flags & SIGNED != 0 {
         Some(reader.array()?)
     } else {
         None
@@ -206,7 +220,20 @@ fn read_post(reader: &mut Reader<'_>, group: &mut Group, own: &PublicKey) -> Opt
     let mut held = Held::new(&group.roster.hash, &post, signature, to, own)?;
     held.place = place;
     held.is_durable = true;
+    held.keeping = *KEEPINGS.get(usize::from(flags >> 1))?;
+    if held.is_outcome() {
+        held.hash = post.body.try_into().ok()?;
+        held.is_over = true;
+    }
     Some(held)
+}
+
+pub(super) fn store_handled(cx: &mut dyn Context, group: &ShortId, place: u64) {
+    store_fields(
+        cx,
+        key(Kind::Owed, group, &HANDLED),
+        &[&place.to_le_bytes()],
+    );
 }
 
 /// Without this record, an author lacks every receipt and anybody else none.
@@ -264,6 +291,10 @@ impl Groups {
             (Kind::Post, Some(group)) => {
                 let held = read_post(reader, group, &cx.address()).ok_or(BadRecord)?;
                 group.posts.insert(held);
+            }
+            (Kind::Owed, Some(group)) if id.name == HANDLED => {
+                let place = reader.u64().ok_or(BadRecord)?;
+                group.posts.note_handled(place.max(group.posts.handled));
             }
             (Kind::Owed, Some(group)) => restore_owed(group, &id.name, reader.rest())?,
             // Its group is gone, or it is another room's.

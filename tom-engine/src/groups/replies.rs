@@ -25,10 +25,7 @@ const FIELDS_LEN: usize = 256;
 const MAX_READERS: usize = 64;
 
 pub(super) fn no_such_post() -> RequestError {
-    RequestError::coded(
-        Code::NotFound,
-        "there is no such post; posts are kept for a day",
-    )
+    RequestError::coded(Code::NotFound, "there is no such post, or its day is over")
 }
 
 impl Invitation {
@@ -42,6 +39,8 @@ impl Invitation {
             members: 0,
             keepers: Vec::new(),
             retired_admin: None,
+            unread: 0,
+            expired_posts: Vec::new(),
         }
     }
 }
@@ -65,6 +64,8 @@ impl Group {
             members: self.current.members.len() as u32,
             keepers,
             retired_admin: self.retired_admin(cx).map(Into::into),
+            unread: self.posts.unread_count as u32,
+            expired_posts: self.posts.new_outcomes(),
         }
     }
 
@@ -156,20 +157,30 @@ impl Held {
         })
     }
 
-    /// For each other addressee, whether its receipt has come.
-    pub(super) fn proofs(&self) -> Result<Vec<reply::Proof>, RequestError> {
+    /// For each other addressee, whether its receipt has come, or why not. Spec GRP-32.
+    pub(super) fn proofs(&self, cx: &dyn Context) -> Result<Vec<reply::Proof>, RequestError> {
         if !self.is_own() {
             return Err(RequestError::coded(
                 Code::NotPermitted,
                 "only its author has the proofs of a post",
             ));
         }
+        // After a jump of the clock it is kept for longer, but the others refuse it.
+        let has_expired = self.is_over || u64::from(self.expiry) <= cx.time().as_secs();
         let mut proofs = Vec::new();
         for (number, member) in self.to.members.iter().enumerate() {
             if number != self.own {
+                let why_not = if cx.contacts().is_retired(&member.key) {
+                    Code::Retired
+                } else if has_expired {
+                    Code::Expired
+                } else {
+                    Code::Unproven
+                };
                 proofs.push(reply::Proof {
                     address: member.key.into(),
                     proven: !self.owed.has(number),
+                    code: self.owed.has(number).then_some(why_not),
                 });
             }
         }

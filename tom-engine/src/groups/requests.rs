@@ -122,6 +122,8 @@ impl Groups {
         request: &request::Posts,
     ) -> Result<Option<Vec<reply::Post>>, RequestError> {
         let group = self.table.open_named(cx, &request.group)?;
+        let handled = request.handled.unwrap_or(request.after);
+        group.posts.confirm(cx, &group.id, handled);
         let page = group.posts.page(request.after);
         if page.is_empty() && request.wait {
             group.readers.add(id, request.after)?;
@@ -136,7 +138,10 @@ impl Groups {
         request: &request::Proofs,
     ) -> Result<Vec<reply::Proof>, RequestError> {
         let group = self.table.open_named(cx, &request.group)?;
-        group.posts.named(&request.post)?.proofs()
+        let held = group.posts.named(&request.post)?;
+        let (id, proofs) = (held.id(), held.proofs(cx)?);
+        group.posts.settle_outcome(cx, &group.id, &id);
+        Ok(proofs)
     }
 
     /// The reply comes once the file is hashed and posted.

@@ -1,4 +1,4 @@
-//! The groups that this node is in, or has lately left, and the budget that their posts share.
+//! The groups that this node is in, or has lately left, and the budgets that their posts share.
 
 use alloc::boxed::Box;
 use alloc::format;
@@ -19,8 +19,8 @@ const MAX_GROUPS: usize = 64;
 pub(super) struct Table {
     /// Boxed, since a group is large and the map moves its values.
     pub(super) all: SortedMap<ShortId, Box<Group>>,
-    /// The bytes that all posts may take.
-    budget: usize,
+    /// The bytes that all posts within their day may take, and likewise all unread ones.
+    pub(super) budget: usize,
 }
 
 impl Table {
@@ -31,12 +31,16 @@ impl Table {
         }
     }
 
-    /// A group that has been told how much of the budget the others leave it.
+    /// A group that has been told how much of the budgets the others leave it.
     pub(super) fn get_with_allowance(&mut self, id: &ShortId) -> Option<&mut Group> {
-        let used_by_all: usize = self.all.values().map(|group| group.posts.used).sum();
+        let (mut live, mut unread) = (self.budget, self.budget);
+        for other in self.all.values().filter(|other| other.id != *id) {
+            live = live.saturating_sub(other.posts.live.used);
+            unread = unread.saturating_sub(other.posts.unread.used);
+        }
         let group = self.all.get_mut(id)?;
-        let used_by_others = used_by_all - group.posts.used;
-        group.posts.allowance = self.budget.saturating_sub(used_by_others);
+        group.posts.live.allowance = live;
+        group.posts.unread.allowance = unread;
         Some(group)
     }
 
@@ -103,7 +107,7 @@ impl Table {
         let left = self
             .all
             .values()
-            .find(|group| group.state == GroupState::Left);
+            .find(|group| group.state == GroupState::Left && !group.awaits_reader());
         let Some(id) = left.map(|group| group.id) else {
             return Err(RequestError::coded(
                 Code::Limit,

@@ -1,6 +1,7 @@
 //! Two rooms on benches, without an engine.
 
 mod bursts;
+mod keeping;
 
 use tom_core::identity::PublicKey;
 use tom_core::time::Span;

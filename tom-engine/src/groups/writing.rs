@@ -9,7 +9,7 @@ use tom_core::wire::port::PortHeader;
 use super::carry::AUTHOR_WAITS;
 use super::frames::tell_stored;
 use super::group::Group;
-use super::held::{Held, Plan};
+use super::held::{Held, Keeping, Plan};
 use super::record;
 use crate::api::{Code, Event, GroupState, Hex, RequestError};
 use crate::context::Context;
@@ -163,8 +163,11 @@ impl Group {
     /// Keeps a new post, and has it stored.
     pub(super) fn hold(&mut self, cx: &mut dyn Context, mut held: Held) -> Result<(), NotHeld> {
         let id = held.id();
-        if self.posts.all.contains(&id) || !self.posts.has_room(&held) {
+        if self.posts.all.contains(&id) || !self.posts.live.has_room(&held) {
             return Err(NotHeld);
+        }
+        if held.is_for_reader() && !self.posts.unread.has_room(&held) {
+            held.keeping = Keeping::ForItsDay;
         }
         // Places follow the clock, so that they also rise across a restart after which no post is left.
         let mut place = cx.unix_ms();

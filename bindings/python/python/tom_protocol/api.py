@@ -69,6 +69,7 @@ Code: TypeAlias = Literal[
     "awaits_dht",
     "awaits_relay",
     "retired",
+    "blocked",
 ]
 
 class AcceptRequest(TypedDict):
@@ -101,6 +102,7 @@ class AcceptInvitationRequest(TypedDict):
 GroupState: TypeAlias = Literal["invited"] | Literal["joining"] | Literal["member"] | Literal["left"]
 
 class _Group(TypedDict):
+    expired_posts: list[Hex]  # The oldest 16 of this node's posts that have expired without every proof. Each is listed until `proofs` is asked about it.
     group: Hex  # The group's id.
     inviter: Address | None  # The address that invited this node.
     keepers: list[Address]  # The members that will distribute this node's next post: the hub, its shadow and the candidate. A small group has none.
@@ -108,6 +110,7 @@ class _Group(TypedDict):
     name: str  # The name that the owner gave the group.
     owner: Address  # The address that owns the group. An invitation names the one that created it.
     state: GroupState  # The state of this node's membership.
+    unread: int  # How many of the others' posts no program has handled yet.
 
 class Group(_Group, TypedDict, total=False):
     """A group, or an invitation to one."""
@@ -230,6 +233,7 @@ TransferState: TypeAlias = (
 class Transfer(TypedDict):
     """A transfer of a file or a folder, in either direction."""
     code: Code | None  # Why the transfer has stopped, or what it waits for. It is null while it moves, and once it is done.
+    declined: bool  # Whether its recipient has declined the offer. The code is then `cancelled`.
     done: int  # The number of bytes that were hashed, sent or written so far.
     error: str | None  # Why the transfer has stopped, here or at its recipient, in words for people. The wording may change.
     files: int  # The number of files in the transfer.
@@ -656,7 +660,7 @@ class PostedFile(TypedDict):
     size: int  # The total size of all its files, in bytes.
 
 class Post(TypedDict):
-    """A post in a group. Each member keeps it for a day."""
+    """A post in a group. Members pass it on for a day. One that has proven it keeps it until it is handled."""
     author: Address  # The author's address.
     delivered: bool | None  # Whether every other member has proven one of this node's own posts. A post for nobody is never delivered.
     expires: int  # When the post expires, in Unix seconds.
@@ -687,8 +691,10 @@ class _PostsRequest(TypedDict):
     group: Hex  # The group's id.
 
 class PostsRequest(_PostsRequest, TypedDict, total=False):
-    """Returns a group's next posts in the order of arrival, including this node's own. Repeat the request for more."""
+    """Returns a group's next posts in the order of arrival, including this node's own. Repeat the request for more. A
+    post stays for its day, and then until it is handled."""
     after: int  # The `place` of the last post that you have seen. Default: 0, which starts at the oldest.
+    handled: int | None  # The `place` up to which you have handled every post. Default: `after`. Give 0 to look without confirming any.
     wait: bool  # Whether to wait until there is at least one post.
 
 PostsAnswer: TypeAlias = list[Post]
@@ -702,7 +708,8 @@ class PrepareRequest(TypedDict):
 PrepareAnswer: TypeAlias = Done
 
 class ProofsRequest(TypedDict):
-    """Says for each member of a group whether it has proven that it has one of this node's posts."""
+    """Says for each member of a group whether it has proven that it has one of this node's posts. That is also known
+    after the post's day, for the last 1,024 in each group."""
     do: Literal["proofs"]
     group: Hex  # The group's id.
     post: Hex  # The post's id.
@@ -710,6 +717,7 @@ class ProofsRequest(TypedDict):
 class Proof(TypedDict):
     """Whether one member of a group has proven that it has a post."""
     address: Address  # The member's address.
+    code: Code | None  # Why there is no proof: `unproven` while the node goes on trying, `expired` after the post's day, or `retired`.
     proven: bool  # Whether the member's node has stored the post, and has proven that with a receipt.
 
 ProofsAnswer: TypeAlias = list[Proof]
@@ -1226,8 +1234,8 @@ class _TransferStatusRequest(TypedDict):
     transfer: Hex  # The transfer's id.
 
 class TransferStatusRequest(_TransferStatusRequest, TypedDict, total=False):
-    """Returns one transfer, also if `transfers` no longer lists it. The node keeps the last 16,384 outcomes for a
-    day."""
+    """Returns one transfer, also if `transfers` no longer lists it. The node keeps the last 16,384 outcomes for 30
+    days, but that of a file that it has received for a day."""
     wait: bool  # Whether to wait until it is done, has failed or is cancelled.
 
 TransferStatusAnswer: TypeAlias = Transfer

@@ -162,7 +162,7 @@ fn a_wrong_request_gets_an_error_and_the_connection_stays_usable() {
         let version = api.ask(json!({ "do": "version", "unknown": 1 }));
         assert_eq!(
             version,
-            json!({ "api": 6, "release": env!("CARGO_PKG_VERSION") })
+            json!({ "api": 7, "release": env!("CARGO_PKG_VERSION") })
         );
         api.write(b"\xff\n");
         assert_eq!(api.next(), None);

@@ -50,7 +50,7 @@ pub(super) enum Answer {
 
 impl Held {
     /// The file that this post is about, if any.
-    fn contents(&self) -> Option<Contents> {
+    pub(super) fn contents(&self) -> Option<Contents> {
         if self.kind != FILE {
             return None;
         }
@@ -151,6 +151,10 @@ impl Files {
         request: &request::FetchFile,
     ) -> Result<(), RequestError> {
         let held = group.posts.named(&request.post)?;
+        if held.is_over {
+            let why = "members serve a post's file only for a day";
+            return Err(RequestError::coded(Code::NotFound, why));
+        }
         let folder = transfers.check_folder(&request.into)?;
         let Some(contents) = held.contents() else {
             return Err(RequestError::input("that post has no file"));

@@ -101,7 +101,7 @@ impl Serving {
         post: ShortId,
     ) {
         let held = group.posts.all.get(&post);
-        let held = held.filter(|held| held.is_addressed_to(&member));
+        let held = held.filter(|held| !held.is_over && held.is_addressed_to(&member));
         let Some(contents) = held.and_then(Held::contents) else {
             // This node has no such post for that member, or it is about no file.
             return;

@@ -13,11 +13,11 @@ const SHORT_BURST: usize = 100;
 const LONG_BURST: usize = 4 * SHORT_BURST;
 
 /// A group whose first node has made it.
-struct Club {
-    id: Hex,
-    nodes: Vec<Node>,
+pub(super) struct Club {
+    pub(super) id: Hex,
+    pub(super) nodes: Vec<Node>,
     /// What is sent to this node is lost, and stays without a proof.
-    absent: Option<u8>,
+    pub(super) absent: Option<u8>,
     /// The place of the last post that each node's application has read.
     read_up_to: Vec<u64>,
     /// How many posts they have read together.
@@ -25,7 +25,7 @@ struct Club {
 }
 
 impl Club {
-    fn new(members: u8) -> Self {
+    pub(super) fn new(members: u8) -> Self {
         let mut nodes: Vec<Node> = (1..=members).map(Node::new).collect();
         let (owner, guests) = nodes.split_first_mut().unwrap();
         let id = invite(owner, &mut guests[0]);
@@ -56,7 +56,7 @@ impl Club {
     }
 
     /// Delivers all that was sent, and runs every node a while later.
-    fn step(&mut self, span: Span) {
+    pub(super) fn step(&mut self, span: Span) {
         let now = self.nodes.iter().map(|node| node.bench.now).max().unwrap();
         for index in 0..self.nodes.len() {
             let sender = &mut self.nodes[index];
@@ -84,7 +84,7 @@ impl Club {
         }
     }
 
-    fn pass(&mut self, span: Span) {
+    pub(super) fn pass(&mut self, span: Span) {
         for _ in 0..span.as_millis() / STEP.as_millis() {
             self.step(STEP);
         }
@@ -128,7 +128,7 @@ impl Club {
     fn expire_all(&mut self) {
         self.step(DAY);
         for node in &self.nodes {
-            assert_eq!(node.posts().unwrap().used, 0);
+            assert_eq!(node.posts().unwrap().live.used, 0);
         }
     }
 }

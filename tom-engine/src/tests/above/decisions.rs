@@ -280,9 +280,9 @@ fn a_jump_that_lasts_delays_erasing_by_no_more_than_a_lifetime() {
     party.post(3, "hello");
     party.net.set_clock_ahead(3, 3 * DAY);
     party.net.run(DAY - 3_600);
-    assert_eq!(party.net.count_records(3, Kind::Post), 1);
+    assert!(party.has_on_disk(3, b"hello"));
     party.net.run(3_600);
-    assert_eq!(party.net.count_records(3, Kind::Post), 0);
+    assert!(!party.has_on_disk(3, b"hello"));
 }
 
 /// A node whose records the test answers.

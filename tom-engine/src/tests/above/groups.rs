@@ -300,7 +300,7 @@ fn a_member_that_returns_gets_its_posts_from_anybody_and_proves_them_to_a_keeper
 
 // Covers: GRP-18, GRP-19
 #[test]
-fn a_reader_waits_for_the_next_post_and_none_outlives_its_day() {
+fn a_reader_waits_for_the_next_post_and_none_that_is_handled_outlives_its_day() {
     let mut party = Party::new(10..12, &[]);
     let waiting = party
         .net
@@ -308,7 +308,10 @@ fn a_reader_waits_for_the_next_post_and_none_outlives_its_day() {
     party.net.run(10);
     assert!(!party.net.has_reply(11, waiting));
     party.post(10, "fleeting");
-    assert_eq!(reply_of!(Posts, party.net.finish(11, waiting)).len(), 1);
+    let page = reply_of!(Posts, party.net.finish(11, waiting));
+    assert_eq!(page.len(), 1);
+    let next = request::Posts::new(party.id.clone()).after(page[0].place);
+    party.net.ok(11, next);
     party.net.start_end(11);
     (0..23).for_each(|_| party.net.run(3_600));
     assert_eq!(party.read(11), ["fleeting"]);

@@ -23,6 +23,7 @@ mod merging;
 mod offer_ends;
 mod people;
 mod ports;
+mod post_ends;
 mod retirement;
 mod rosters;
 mod sent_again;
