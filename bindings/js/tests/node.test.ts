@@ -206,6 +206,7 @@ test("after the node has moved to another tab, an earlier reply or stream reache
     finishBeforeClose: () => {},
     closed: new AbortController().signal,
     restarts: () => restarts,
+    hasStore: () => false,
   };
   const stream = await openStream(link, "echo", {});
   function onCall(): string {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises";
 import type { Publication, Tom } from "tom-sdk";
-import { SCALE } from "./helpers.js";
+import { folder, SCALE, until } from "./helpers.js";
 import { attached, numbers, own, running, take, textsOf, timeout_ms } from "./running.js";
 
 const kinds: Record<string, (t: TestContext) => Promise<Tom>> = {
@@ -48,8 +48,11 @@ for (const [kind, open] of Object.entries(kinds)) {
     for (const text of texts) await Promise.all([topic.publish(text), group.post(text)]);
     for (const text of texts) {
       assert.deepEqual(textsOf(await take(topic, 1)), [text]);
-      assert.deepEqual(textsOf(await take(group.posts(), 1)), [text]);
     }
+    // Only the running node has a store.
+    const repeats = kind === "a running node" ? 1 : 0;
+    assert.deepEqual(textsOf(await take(group.posts(), 3)), texts.slice(0, 3));
+    assert.deepEqual(textsOf(await take(group.posts(), 3)), texts.slice(3 - repeats, 6 - repeats));
     for (const items of [await tom.subscribe("news"), tom.group(group.id).posts(), group.posts({ after: 0 })]) {
       assert.deepEqual(textsOf(await take<{ text: string }>(items, texts.length)), texts);
     }
@@ -76,6 +79,28 @@ for (const [kind, open] of Object.entries(kinds)) {
     assert.deepEqual(await far, []);
   });
 }
+
+test("a post whose handler has failed stays unread, and comes again", async (t) => {
+  const ben = await own(t, [], { data: folder() });
+  const ann = await own(t, [await ben.invite()]);
+  const hers = await ann.createGroup("club");
+  await hers.invite(ben.address);
+  const unread = async () => (await ben.request({ do: "groups" }))[0]?.unread;
+  await until(async () => (await unread()) === 0);
+  const his = ben.group(hers.id);
+  await his.accept({ timeout_ms });
+  await hers.post("an order");
+  await assert.rejects(async () => {
+    for await (const post of his.posts()) throw new Error(post.text);
+  }, /an order/);
+  assert.equal(await unread(), 1);
+
+  const leaving = new AbortController();
+  const again = take(his.posts({ signal: leaving.signal }), 2);
+  await until(async () => (await unread()) === 0);
+  leaving.abort();
+  assert.deepEqual(textsOf(await again), ["an order"]);
+});
 
 test("a new subscriber first gets the replay, in order and with its age", async (t) => {
   const [gauge, display] = [await attached(t, (await running(t)).data), await attached(t, (await running(t)).data)];

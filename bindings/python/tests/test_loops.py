@@ -151,6 +151,27 @@ class OwnNode(RunningNodes):
                 raise KeyError
         self.assertEqual([await soon(first_post()) for _ in posts], posts)
 
+    async def test_a_post_is_unread_until_its_loop_has_handled_it(self) -> None:
+        node = await self.open()
+        author = await self.node(join=await node.invite())
+        hers = await author.create_group("club")
+        await hers.invite(node.address)
+        group = await soon(anext(node.invitations()))
+        await group.accept(timeout=PATIENCE)
+        await hers.wait_delivered(await hers.post(b"an order"), timeout=PATIENCE)
+
+        async def unread() -> int:
+            return (await node.call({"do": "groups"}))[0]["unread"]
+
+        handling, other = aiter(group), aiter(group)
+        await soon(anext(handling))
+        await group.post(b"for the other loop")
+        await soon(anext(other))
+        self.assertEqual(await unread(), 1)
+        await group.post(b"the next")
+        await soon(anext(handling))
+        self.assertEqual(await unread(), 0)
+
 
 class Attached(OwnNode):
     async def asyncSetUp(self) -> None:

@@ -82,6 +82,22 @@ fn members_read_the_same_posts_and_their_text_stays_text() {
     );
 }
 
+// Covers: GRP-31
+#[test]
+fn a_post_is_unread_until_a_command_has_printed_it() {
+    let (ann, ben) = club();
+    let is_unread = || {
+        let list = ben.ok(&["--json", "group", "list"]);
+        list.contains(r#""unread":1"#)
+    };
+    ann.ok(&["group", "post", "club", "one", "--wait", "60"]);
+    // This looks through all posts.
+    ben.fails(&["group", "get", "club", "no-such-file"], 2, "is no file");
+    assert!(is_unread());
+    assert_eq!(texts(&ben), ["one"]);
+    assert!(!is_unread());
+}
+
 #[test]
 fn a_post_is_not_delivered_before_its_proof_and_survives_its_author_being_killed() {
     let (ann, ben) = club();

@@ -57,6 +57,7 @@ export interface Accepted {
 export interface Backend {
   readonly address: string;
   readonly secret: Uint8Array;
+  readonly hasStore: boolean;
   request<R extends api.Request>(request: R, signal?: AbortSignal): Promise<Answer<R>>;
   /** Submits a message and asks for its end, if the node's events may skip. `wait_ms` is the time for both. */
   send?(request: api.SubmitRequest, signal?: AbortSignal): Promise<Accepted>;
@@ -121,6 +122,7 @@ export async function startNode(options: Options, notify: (notice: Notice) => vo
     return {
       address: node.address,
       secret,
+      hasStore: !!store,
       async request(request, signal) {
         const answer = await node.request(request, signal);
         const added = invitesIn(request).filter((invite) => !invites.includes(invite));

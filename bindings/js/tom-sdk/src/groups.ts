@@ -17,7 +17,7 @@ export class Group {
   readonly #link: Link;
   readonly #files: Files;
   readonly #pages: Pages;
-  /** The furthest place at which a loop over the posts has ended. */
+  /** The furthest place up to which a loop has handled the posts. */
   #endedAt = 0;
 
   constructor(
@@ -82,7 +82,7 @@ export class Group {
     return this.#link.request({ do: "post", group: this.id, hex: toHex(data) });
   }
 
-  /** Says for each member whether it has proven one of this node's posts. */
+  /** Says for each member whether it has proven one of this node's posts, and if not, why. */
   proofs(post: string): Promise<api.Proof[]> {
     return patiently(this.#link, { do: "proofs", group: this.id, post });
   }
@@ -101,24 +101,28 @@ export class Group {
   }
 
   /**
-   * Yields the posts of the last day in the order of arrival, with this node's own, and then each new one. Without
-   * `after`, it goes on where the last loop over this object has ended.
+   * Yields the unread posts and those of the last day in the order of arrival, with this node's own, and then each new
+   * one. A post is handled once the loop asks for the next, and until then the node keeps it, also beyond its day.
+   *
+   * Without `after`, it goes on where the last loop over this object has ended. With a store it begins with the post at
+   * which that loop was left, since a generator cannot tell `break` from an exception.
    */
   async *posts(options: { after?: number; signal?: AbortSignal } = {}): AsyncGenerator<Post, void> {
     const { after = this.#endedAt, signal } = readOptions(options, "after", "signal");
-    let lastPlace: number | undefined;
+    let handled: number | undefined;
     try {
       while (!signal?.aborted && !this.#link.closed.aborted) {
-        const request = { do: "posts", group: this.id, after: lastPlace ?? after } as const;
+        const request = { do: "posts", group: this.id, after: handled ?? after } as const;
         const page = await this.#pages.next(request, signal).catch((error) => afterRestart(error, this.#link, signal));
         for (const post of page ?? []) {
           const data = fromHex(post.hex);
-          lastPlace = post.place;
+          if (!this.#link.hasStore()) handled = post.place;
           yield { ...post, data, text: new TextDecoder().decode(data) };
+          handled = post.place;
         }
       }
     } finally {
-      this.#endedAt = Math.max(this.#endedAt, lastPlace ?? 0);
+      this.#endedAt = Math.max(this.#endedAt, handled ?? 0);
     }
   }
 }

@@ -25,6 +25,7 @@ export interface Link {
   readonly closed: AbortSignal;
   /** How often the node has restarted, or moved to another tab. */
   restarts(): number;
+  hasStore(): boolean;
 }
 
 /** A link for one stream. The next node numbers its streams anew, so the same number would reach somebody else. */

@@ -50,6 +50,7 @@ export class Tom {
     },
     closed: this.#ending.signal,
     restarts: () => this.#restarts,
+    hasStore: () => this.#backend.hasStore,
   };
   readonly #inbox = new Inbox(this.#link, (message) => this.#backend.confirm(message));
   readonly #sends = new Sends(this.#link);

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from abc import ABC, abstractmethod
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterable
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
@@ -14,7 +14,7 @@ from . import api
 from ._backend import Backend
 from ._errors import InvalidError, UnprovenError, coded
 from ._files import absolute
-from ._loops import Loop, Resumed
+from ._loops import InHand, Loop, Resumed
 from ._pages import Feed, Page, Pages, Position
 from ._waiting import Stream, until
 
@@ -45,6 +45,7 @@ class Post:
     file_name: str | None = None
     """The name of the file or folder that the post offers, if any. `Group.fetch_file` fetches it."""
     file_size: int | None = None
+    _place: int = field(default=0, repr=False, compare=False)
 
     @property
     def text(self) -> str:
@@ -62,12 +63,19 @@ def _post(entry: api.Post) -> Post:
         order=bytes.fromhex(entry["order"]),
         file_name=file["name"] if file else None,
         file_size=file["size"] if file else None,
+        _place=entry["place"],
     )
 
 
 async def _fetch_posts(backend: Backend, group: str, after: Position, wait: bool) -> Page[Post]:
-    entries = await backend.call({"do": "posts", "group": group, "after": after.place, "wait": wait})
+    entries = await backend.call(
+        {"do": "posts", "group": group, "after": after.place, "handled": after.handled, "wait": wait}
+    )
     return [(Position(it["place"]), _post(it)) for it in entries]
+
+
+def _unhandled_places(in_hand: InHand[Post], ahead: Iterable[Post]) -> list[int]:
+    return [post._place for post in (*in_hand.unhandled(), *ahead)]
 
 
 class GroupView(ABC):
@@ -115,8 +123,16 @@ class Group(GroupView):
         return self._resume()
 
     def _resume(self) -> Loop[Post]:
-        self._posts = self._posts or Resumed(self._node._started(), self.posts())
+        self._posts = self._posts or self._new_reader()
         return Loop(self._posts.next)
+
+    def _new_reader(self) -> Resumed[Post]:
+        """Its requests confirm the posts that its loops have handled. Spec GRP-31."""
+        backend = self._node._started()
+        feed = self._node._feeds_of_groups.setdefault(self._group, Feed(partial(_fetch_posts, backend, self._group)))
+        in_hand: InHand[Post] = InHand()
+        pages = Pages(backend, feed, partial(_unhandled_places, in_hand))
+        return Resumed(backend, Stream(pages.next), in_hand)
 
     def _view(self) -> api.Group:
         return self._last
@@ -181,13 +197,12 @@ class Group(GroupView):
         return Path(fetched["path"] or "")
 
     def posts(self) -> AsyncIterator[Post]:
-        """Yields the posts of the last day as they have arrived, with this node's own, and then each new one.
+        """Yields the unread posts and those of the last day, with this node's own, and then each new one.
 
-        Each call starts anew. It ends when the node closes, or has forgotten the group.
+        Each call starts anew. It ends when the node closes, or has forgotten the group. The node keeps a post beyond
+        its day until a loop has handled it and asks the node for more.
         """
-        backend = self._node._started()
-        feed = self._node._feeds_of_groups.setdefault(self._group, Feed(partial(_fetch_posts, backend, self._group)))
-        return Stream(Pages(backend, feed).next)
+        return Loop(self._new_reader().next)
 
     async def unproven(self, post: Post) -> list[str]:
         """The members that have not proven one of this node's posts yet."""
@@ -197,14 +212,19 @@ class Group(GroupView):
     async def wait_delivered(self, post: Post, *, timeout: float | None = None) -> None:
         """Waits until every other member has proven one of this node's posts, or raises `UnprovenError`.
 
-        A post for nobody is never delivered, and raises at once.
+        A post for nobody is never delivered, and raises at once. So does one that can get no further proof, with the
+        code `expired` or `retired`.
         """
 
         async def is_delivered() -> bool:
             proofs = await self._node.call({"do": "proofs", "group": self._group, "post": post.id.hex()})
             if not proofs:
                 raise coded(UnprovenError("the group had no other member when this was posted"), "failed")
-            return all(it["proven"] for it in proofs)
+            codes = {it.get("code") or "unproven" for it in proofs if not it["proven"]}
+            if codes and "unproven" not in codes:
+                error = UnprovenError("some members have not proven the post, and the node has stopped trying")
+                raise coded(error, "expired" if "expired" in codes else "retired")
+            return not codes
 
         if not await until(self._node, is_delivered, timeout, notice="Proven"):
             raise UnprovenError("some members have not proven the post yet")

@@ -46,12 +46,19 @@ class Loop(AsyncIterator[T]):
             raise StopAsyncIteration from None
 
 
+class InHand(dict[Run, T]):
+    """The entry that each loop has had last, at a node with a store."""
+
+    def unhandled(self) -> list[T]:
+        """Those that a loop is still handling, or has failed at."""
+        return [entry for run, entry in self.items() if not run.has_ended or run.has_failed]
+
+
 class Resumed(Generic[T]):
     """Lets each loop go on where the last has ended. With a store, it begins with what that one has failed at."""
 
-    def __init__(self, backend: Backend, entries: AsyncIterator[T]) -> None:
-        self._backend, self._entries = backend, entries
-        self._last: dict[Run, T] = {}
+    def __init__(self, backend: Backend, entries: AsyncIterator[T], in_hand: InHand[T]) -> None:
+        self._backend, self._entries, self._last = backend, entries, in_hand
 
     async def next(self, run: Run) -> T:
         self._last.pop(run, None)

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import Callable, Coroutine
-from dataclasses import dataclass
-from typing import Any, Generic, NamedTuple
+from collections.abc import Callable, Coroutine, Iterable
+from dataclasses import dataclass, field, replace
+from typing import Any, Generic
 
 from ._backend import Backend
 from ._bridge import T
@@ -17,12 +17,15 @@ from ._errors import ClosedError, InvalidError, coded
 from ._streams import spawn
 
 
-class Position(NamedTuple):
+@dataclass(frozen=True, slots=True)
+class Position:
     """How far a reader has come."""
 
     place: int = 0
     cursor: str | None = None
     """The last entry of a topic's page has one."""
+    handled: int = field(default=0, compare=False)
+    """The place up to which a group's node may forget the posts."""
 
 
 Page = list[tuple[Position, T]]
@@ -50,7 +53,7 @@ class Feed(Generic[T]):
                 page = await self._share(after, wait=False)
                 if page or not wait:
                     return page
-            page = await self._share(newest, wait=True)
+            page = await self._share(replace(newest, handled=after.handled), wait=True)
             # What a reader has missed depends on its own position.
             if after == newest:
                 return page
@@ -86,8 +89,11 @@ class Feed(Generic[T]):
 class Pages(Generic[T]):
     """Hands out each entry of a feed once. Cancelling `next` loses none."""
 
-    def __init__(self, backend: Backend, feed: Feed[T]) -> None:
-        self._backend, self._feed = backend, feed
+    def __init__(
+        self, backend: Backend, feed: Feed[T], unhandled: Callable[[Iterable[T]], list[int]] = lambda _: []
+    ) -> None:
+        """`unhandled` takes the entries that are not handed out yet, and gives the places not to confirm."""
+        self._backend, self._feed, self._unhandled = backend, feed, unhandled
         self._entries: deque[T] = deque()
         self._fetching: set[asyncio.Task[None]] = set()
         self._catching_up: asyncio.Task[None] | None = None
@@ -145,7 +151,8 @@ class Pages(Generic[T]):
             task.result()
 
     async def _read_page(self, wait: bool) -> None:
-        for position, entry in await self._feed.page(self._after, wait):
+        handled = min(self._unhandled(self._entries), default=self._after.place + 1) - 1
+        for position, entry in await self._feed.page(replace(self._after, handled=handled), wait):
             # Another task may have got the same page.
             if position.place > self._after.place:
                 self._after = position

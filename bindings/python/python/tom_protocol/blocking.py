@@ -457,8 +457,8 @@ class Group(_Wrapper[_groups.Group], _groups.GroupView):
         return _WatchedStream(self._client, self._inner._resume().fetch)
 
     def posts(self) -> Iterator[_groups.Post]:
-        """Yields the posts of the last day as they have arrived, with this node's own, and then each new one."""
-        return _Stream(self._client, self._inner.posts())
+        """Yields the unread posts and those of the last day, with this node's own, and then each new one."""
+        return _WatchedStream(self._client, self._inner._new_reader().next)
 
     invite = _forwarding(_groups.Group.invite)
     accept = _forwarding(_groups.Group.accept)

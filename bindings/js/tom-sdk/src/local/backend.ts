@@ -30,6 +30,7 @@ const survivors = new Set<LocalNode>();
 
 class LocalNode implements Backend {
   address = "";
+  hasStore = false;
   readonly #lanes = new Lanes();
   readonly #listeners = new Listeners((message) => this.notify({ message }));
   /** The survivors that this one may be meant to replace. */
@@ -64,6 +65,7 @@ class LocalNode implements Backend {
       throw error;
     }
     this.address = session.address;
+    this.hasStore = session.hasStore;
     this.#session = session;
     session.onEnd = () => this.#lose();
     this.#listeners.startIn(session);

@@ -30,6 +30,7 @@ async function apiVersion(connection: Connection): Promise<number> {
 
 export class Session {
   address = "";
+  hasStore = false;
   /** Called once, before the requests under way fail. */
   onEnd: () => void = () => {};
   readonly #connections = new Set<Connection>();
@@ -52,6 +53,7 @@ export class Session {
     if ((await apiVersion(this.#main)) < LEAST_API) throw new CodedError(TOO_OLD, { code: "unsupported" });
     const status = await this.#main.ask<api.Status & { store: string }>({ do: "status" });
     this.address = status.address;
+    this.hasStore = status.store !== "off";
     this.#sends = new TaggedSends(await this.openLasting(), status.store);
     this.#multiplexed = await this.#follow("multiplex", (line: { tag: number; reply: never }) => {
       const [caller, failure] = [this.#callers.get(line.tag), failureIn(line)];

@@ -18,6 +18,8 @@ interface Caller {
 class Shared implements Backend {
   address = "";
   secret: Uint8Array = new Uint8Array();
+  /** Tabs share a node by its store. */
+  readonly hasStore = true;
   readonly #tab = `tom tab ${crypto.randomUUID()}`;
   readonly #callers = new Map<number, Caller>();
   readonly #ending = new AbortController();

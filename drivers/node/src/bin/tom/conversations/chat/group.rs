@@ -94,6 +94,7 @@ impl Chat<'_> {
         for post in cursor.catch_up(&mut self.group).await? {
             self.show(post).await?;
         }
+        cursor.confirm(&mut self.group).await?;
         waiting::announce(common, || false).await;
         let mut end = None;
         let mut slow_at = None;
@@ -171,7 +172,7 @@ impl Chat<'_> {
                 self.show(read).await?;
             }
         }
-        Ok(())
+        cursor.confirm(&mut self.group).await
     }
 
     async fn show(&self, read: ReadPost) -> anyhow::Result<()> {
@@ -219,7 +220,7 @@ impl Chat<'_> {
         let Some(entry) = self.open.get_mut(id) else {
             return Ok(());
         };
-        // It may have expired. The end of the node shows in its events.
+        // Its group may be gone. The end of the node shows in its events.
         let Ok(proofs) = self.group.proofs(&say::parse(id)?, Duration::ZERO).await else {
             return Ok(());
         };

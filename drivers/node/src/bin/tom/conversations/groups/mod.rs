@@ -59,7 +59,7 @@ pub(crate) enum GroupCommand {
     Leave(roster::LeaveArgs),
     /// Post a text or a file, and wait for each member's proof
     Post(post::PostArgs),
-    /// Print the posts of the last day, in the order that all members share
+    /// Print the posts of the last day and all unread ones, in the order that all members share
     Read(read::ReadArgs),
     /// Show who has proven one of your posts
     Proofs(post::ProofsArgs),

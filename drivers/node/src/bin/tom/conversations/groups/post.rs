@@ -12,7 +12,6 @@ use tom::api::{Code, Event, Hex, request};
 use tom_host::duration;
 
 use super::named::{Group, GroupArg};
-use super::read::Cursor;
 use crate::conversations::conversation::is_proven_by_all;
 use crate::messages::transfer;
 use crate::shared::control::changes::Changes;
@@ -66,8 +65,21 @@ fn proven_count(proofs: &[Proof]) -> usize {
     proofs.iter().filter(|proof| proof.proven).count()
 }
 
+/// A node of 0.7 gives no code.
+const fn may_yet_come(proof: &Proof) -> bool {
+    !proof.proven && matches!(proof.code, None | Some(Code::Unproven))
+}
+
+/// Why a post is not delivered.
+pub(crate) fn code_of(proofs: &[Proof]) -> Code {
+    let has = |code| proofs.iter().any(|proof| proof.code == Some(code));
+    let codes = [Code::Unproven, Code::Expired, Code::Retired];
+    let found = codes.into_iter().find(|code| has(*code));
+    found.unwrap_or(Code::Unproven)
+}
+
 impl Group {
-    /// The proofs of an own post, once all have come or `wait` has passed.
+    /// The proofs of an own post, once all that can come are here or `wait` has passed.
     pub(crate) async fn proofs(
         &mut self,
         post: &Hex,
@@ -77,7 +89,7 @@ impl Group {
         let mut changes = Changes::of(&self.node).await;
         let request = |group| request::Proofs::new(group, post.clone());
         let mut proofs = self.ask(request).await?.typed;
-        while proofs.iter().any(|proof| !proof.proven) && Instant::now() < end {
+        while proofs.iter().any(may_yet_come) && Instant::now() < end {
             let matters =
                 |event: &Event| matches!(event, Event::Proven { .. } | Event::Group { .. });
             changes.wait(end - Instant::now(), matters).await;
@@ -100,8 +112,7 @@ pub(super) async fn post(common: &Common, args: PostArgs) -> anyhow::Result<u8> 
         let hex = super::body(text)?;
         group.ask(|id| request::Post::new(id, hex)).await?
     };
-    let is_expired = false;
-    report(common, group, &post.id, args.wait, is_expired).await
+    report(common, group, &post.id, args.wait).await
 }
 
 async fn post_file(
@@ -132,9 +143,8 @@ async fn post_file(
 }
 
 pub(super) async fn proofs(common: &Common, args: ProofsArgs) -> anyhow::Result<u8> {
-    let mut group = args.group.open(common).await?;
-    let is_expired = has_expired(&mut group, &args.post).await;
-    report(common, group, &args.post, args.wait, is_expired).await
+    let group = args.group.open(common).await?;
+    report(common, group, &args.post, args.wait).await
 }
 
 /// The names of the first few, and how many more there are.
@@ -146,25 +156,16 @@ pub(crate) fn some_of<T>(all: &[T], most: usize, name: impl Fn(&T) -> String) ->
     }
 }
 
-/// A node keeps its posts for longer if its clock has jumped, or it was off. The others then refuse them.
-async fn has_expired(group: &mut Group, id: &Hex) -> bool {
-    let posts = Cursor::default().catch_up(group).await.unwrap_or_default();
-    let now = tom_host::clock::unix().as_secs();
-    let is_expired = |post: &Post| post.id == *id && u64::from(post.expires) <= now;
-    posts.iter().any(|read| is_expired(&read.post))
-}
-
 async fn report(
     common: &Common,
     mut group: Group,
     post: &Hex,
     wait: Duration,
-    is_expired: bool,
 ) -> anyhow::Result<u8> {
     let people = who::Directory::ask(&common.dir()?, Some(&mut group.node)).await?;
     let end = Instant::now() + wait;
     let mut proofs = group.proofs(post, wait.min(patience::USUAL_WAIT)).await?;
-    let missing: Vec<&Proof> = proofs.iter().filter(|proof| !proof.proven).collect();
+    let missing: Vec<&Proof> = proofs.iter().filter(|it| may_yet_come(it)).collect();
     if !missing.is_empty() && wait > patience::USUAL_WAIT {
         let name = |proof: &&Proof| people.name(&proof.address.to_string());
         let names = some_of(&missing, MAX_NAMES, name);
@@ -185,28 +186,29 @@ async fn report(
         let mut outcome =
             json!({ "group": group.id, "id": post, "delivered": delivered, "proofs": proofs });
         if !delivered {
-            let code = if is_expired {
-                Code::Expired
-            } else {
-                Code::Unproven
-            };
-            add_fields(&mut outcome, json!({ "code": code }));
+            add_fields(&mut outcome, json!({ "code": code_of(&proofs) }));
         }
         say::line(outcome);
         return Ok(code);
     }
     for proof in &proofs {
-        let state = if proof.proven { "proven " } else { "not yet" };
+        let state = match proof.code {
+            _ if proof.proven => "proven ",
+            Some(Code::Expired) => "expired",
+            Some(Code::Retired) => "retired",
+            _ => "not yet",
+        };
         let name = people.full_name(&proof.address.to_string());
         say::line(format_args!("{state}  {name}"));
     }
     let proven = proven_count(&proofs);
-    let afterwards = if has_stopped {
-        say::NEXT_NODE_TRIES
-    } else if is_expired {
-        "by this machine's clock its day is over, so the others will not get it: post it again"
-    } else {
-        "the node goes on trying while it runs"
+    let afterwards = match code_of(&proofs) {
+        Code::Expired => {
+            "by this machine's clock its day is over, so the others will not get it: post it again"
+        }
+        Code::Retired => "nothing goes to a retired key",
+        _ if has_stopped => say::NEXT_NODE_TRIES,
+        _ => "the node goes on trying while it runs",
     };
     say::line(match proofs.len() {
         0 => format!("post {post} is for nobody: the group had no other member"),

@@ -111,12 +111,13 @@ impl Cursor {
         read
     }
 
-    /// All the posts that the node has beyond this place.
+    /// All the posts that the node has beyond this place. It confirms none of them.
     pub(crate) async fn catch_up(&mut self, group: &mut Group) -> anyhow::Result<Vec<ReadPost>> {
         let mut all = Vec::new();
         let mut after = self.place;
         loop {
-            let page = group.ask(|id| request::Posts::new(id).after(after)).await?;
+            let next = |id| request::Posts::new(id).after(after).handled(Some(0));
+            let page = group.ask(next).await?;
             let Some(last) = page.last() else {
                 return Ok(self.take(all));
             };
@@ -125,7 +126,15 @@ impl Cursor {
         }
     }
 
-    /// The request that waits for the next posts.
+    /// Tells the node that the posts up to here are handled. Spec GRP-31.
+    pub(crate) async fn confirm(&self, group: &mut Group) -> anyhow::Result<()> {
+        group
+            .ask(|id| request::Posts::new(id).after(self.place))
+            .await?;
+        Ok(())
+    }
+
+    /// The request that confirms the posts up to here, and waits for the next.
     pub(crate) fn next(&self, group: Hex) -> request::Posts {
         request::Posts::new(group).after(self.place).wait(true)
     }
@@ -162,6 +171,7 @@ pub(super) async fn read(common: &Common, args: ReadArgs) -> anyhow::Result<u8> 
             }
         }
         if !args.follow {
+            cursor.confirm(&mut group).await?;
             return Ok(DONE);
         }
         let page = tokio::select! {
@@ -193,7 +203,7 @@ fn meant<'a>(
     match latest_of_each[..] {
         [post] => Ok(post),
         [] => bail!(WrongInput(format!(
-            "`{given}` is no file or post in `tom group read`; posts are kept for a day"
+            "`{given}` is no file or post in `tom group read`; files are served for a day"
         ))),
         // One member must not be able to replace another's file.
         _ => {

@@ -110,11 +110,28 @@ pub(super) async fn list(common: &Common) -> anyhow::Result<u8> {
     }
     if !common.json {
         say_dropped(&mut node, &all, &people).await?;
+        all.iter().for_each(|group| say_news(group));
     }
     if all.is_empty() && !common.json {
         say::aside("tom: no groups yet; make one with `tom group create NAME`");
     }
     Ok(DONE)
+}
+
+/// Says what waits for the user in a group.
+fn say_news(group: &reply::Group) {
+    let id = &group.group;
+    if group.unread > 0 {
+        let count = group.unread;
+        say::aside(format_args!(
+            "tom: unread posts: {count}; see `tom group read {id}`"
+        ));
+    }
+    for post in &group.expired_posts {
+        say::aside(format_args!(
+            "tom: a post has expired without every proof; see `tom group proofs {id} {post}`"
+        ));
+    }
 }
 
 /// Says which of the user's invitations have found no room.

@@ -48,7 +48,7 @@ impl Model<'_> {
         self.announce();
         self.has_waiting_posts = false;
         for group in self.groups.clone() {
-            if group.state == GroupState::Member {
+            if group.state == GroupState::Member || group.unread > 0 {
                 let _it_may_have_just_left = self.read_posts(group.group).await;
             }
         }
@@ -128,7 +128,9 @@ impl Model<'_> {
         let chat = id.to_string();
         loop {
             let after = self.places.get(&chat).copied().unwrap_or_default();
+            let handled = self.handled_place(&chat)?;
             let request = request::Posts::new(id.clone()).after(after);
+            let request = request.handled(Some(handled));
             let page = self.host.talk().await?.call(request).await?;
             if page.is_empty() {
                 return Ok(());
@@ -154,9 +156,18 @@ impl Model<'_> {
         }
     }
 
+    /// The place up to which the node may forget a group's posts: they are on disk, or else the user has seen them.
+    fn handled_place(&mut self, chat: &str) -> anyhow::Result<u64> {
+        self.history.save()?;
+        let is_unseen = |entry: &Entry| entry.unread && entry.chat == chat;
+        let is_safe = self.history.is_kept() || !self.history.entries().iter().any(is_unseen);
+        let taken = self.places.get(chat).filter(|_| is_safe);
+        Ok(taken.copied().unwrap_or_default())
+    }
+
     async fn read_proofs(&mut self, post: &Key) -> anyhow::Result<()> {
         let request = request::Proofs::new(say::parse(&post.chat)?, say::parse(&post.id)?);
-        // The node forgets a post after a day.
+        // The node keeps only so many outcomes.
         if let Ok(proofs) = self.ask(request).await {
             self.history.change(post, |entry| {
                 entry.take_proofs(&proofs);

@@ -83,6 +83,8 @@ pub(super) struct Proven {
     id: String,
     /// True only if there are other members, and each has proven that it has the post.
     delivered: bool,
+    /// Why it is not delivered: `unproven` while the node goes on trying, `expired` after a day, or `retired`.
+    code: Option<String>,
     /// One for each other member.
     proofs: Vec<Proof>,
 }
@@ -106,6 +108,7 @@ impl Proven {
     ) -> anyhow::Result<Self> {
         let proofs = group.proofs(post, wait(wait_s)).await?;
         let delivered = is_delivered(&proofs);
+        let code = (!delivered).then(|| groups::post::code_of(&proofs).to_string());
         let proofs = proofs.into_iter().map(|proof| Proof {
             name: people
                 .petname(&proof.address.to_string())
@@ -116,6 +119,7 @@ impl Proven {
         Ok(Self {
             id: post.to_string(),
             delivered,
+            code,
             proofs: proofs.collect(),
         })
     }
@@ -173,7 +177,7 @@ impl Tool for Proofs {
 pub(super) struct ReadPosts {
     /// The group's id or name, from `groups`.
     group: String,
-    /// The `after` of the last result. Without it, reading begins with the oldest post of the last day.
+    /// The `after` of the last result, which marks its posts as read. Without it, reading begins with the oldest post.
     after: Option<u64>,
     /// Seconds to wait if there is no further post, up to 50. Default: 0.
     wait_s: Option<u32>,
@@ -233,8 +237,7 @@ impl Posted {
 
 impl Tool for ReadPosts {
     const NAME: &str = "read_posts";
-    const DESCRIPTION: &str =
-        "Shows a group's posts of the last day, with the user's own. Reading removes none.";
+    const DESCRIPTION: &str = "Shows a group's posts of the last day with the user's own, and older ones that are unread.";
     const EFFECT: Effect = Effect::Reads;
     type Output = Page;
 
