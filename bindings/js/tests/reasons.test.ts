@@ -49,19 +49,19 @@ test("a decline, a block and a retirement each give their reason", async (t) => 
     await sees(ann, "They have declined it");
   });
 
-  await t.test("a block says that it drops offers, and that mail may come after it", async () => {
-    await ben.files.offer(address, await fileNamed("dropped.txt"));
+  await t.test("a block sets an offer aside, and says that mail may come after it", async () => {
+    await ben.files.offer(address, await fileNamed("aside.txt"));
     await sees(ann, "Offered to you");
     await click(ann, "Details");
-    await sees(ann, /offers of files are dropped.*may still arrive/);
+    await sees(ann, /offers of files are set aside.*may still arrive/);
     await inspect(ann, "before-block");
     await click(ann, "Block");
     await sees(ann, /^You have blocked.*may still arrive/);
-    await click(ann, "Unblock");
-    await ann.locator("#composer").waitFor();
-    await ann.reload();
-    await sees(ann, "Your block has dropped this offer");
+    await sees(ann, "Set aside while you block them");
     assert.equal(await ann.getByRole("button", { name: "Accept" }).count(), 0);
+    await click(ann, "Unblock");
+    await click(ann, "Accept");
+    await sees(ann, "✓ Arrived and verified");
   });
 
   const { statement } = await ben.request({ do: "sign_retirement" });
@@ -72,11 +72,11 @@ test("a decline, a block and a retirement each give their reason", async (t) => 
   await say(ann, "Are you there?");
   await sees(ann, /Held by \d nodes?, no proof yet/);
 
-  await t.test("a retirement recalls a message, and drops an offer", async () => {
+  await t.test("a retirement recalls a message, and ends an offer", async () => {
     await ann.locator("#text").fill("a draft");
     await ann.goto(`${ann.url()}#${statement}`);
     await sees(ann, "Recalled without a proof: their key is retired");
-    await sees(ann, /^(Dropped|Cancelled): their key is retired/);
+    await sees(ann, "Cancelled: their key is retired");
     await inspect(ann, "recalled");
   });
 

@@ -24,8 +24,6 @@ export const AFTER_UNBLOCKING = "If you unblock them, what they have written in 
 
 export async function setBlocked(model: Model, address: string, isBlocked: boolean): Promise<void> {
   await model.tom.request({ do: isBlocked ? "block" : "unblock", address });
-  // While the block holds, which tells why an offer is gone.
-  await model.recorder.catchUp();
   await model.refresh();
 }
 
@@ -48,7 +46,7 @@ export function showPerson(model: Model, address: string): void {
       ? small("This key is retired. Nothing goes to it, and nothing comes from it.")
       : small(
           "Somebody who is blocked cannot reach you, gets no proofs, and is not told. ",
-          `Their open offers of files are dropped. ${AFTER_UNBLOCKING}`,
+          `Their open offers of files are set aside. ${AFTER_UNBLOCKING}`,
         ),
     row(
       !isRetired && button("Verify", verify),

@@ -21,24 +21,21 @@ export function saveButton(tom: Tom, path: string): HTMLElement {
   return button("Save", saveAll, "primary");
 }
 
-/** The node gives an error only if the user has not done it. */
-function whyCancelled({ outgoing, code, error, done, path }: api.Transfer): string {
-  if (code === "retired") return "Cancelled: their key is retired";
-  if (error) return outgoing && done === 0 ? "They have declined it" : "They have cancelled it";
-  return outgoing || path ? "You have cancelled it" : "You have declined it";
-}
+const whyExpired = (outgoing: boolean) => (outgoing ? "Expired without a proof" : "The offer has expired");
 
-function whyExpired({ mine, cutShortBy }: Entry): string {
-  if (cutShortBy === "block") return "Your block has dropped this offer";
-  if (cutShortBy === "retirement") return "Dropped: their key is retired";
-  return mine ? "Expired without a proof" : "The offer has expired";
+function whyCancelled({ outgoing, code, declined, error }: api.Transfer): string {
+  if (code === "retired") return "Cancelled: their key is retired";
+  if (code === "blocked") return "Set aside while you block them";
+  if (declined) return outgoing ? "They have declined it" : "You have declined it";
+  // The node gives an error only if the user has not done it.
+  return error ? "They have cancelled it" : "You have cancelled it";
 }
 
 export function fileBody(tom: Tom, entry: Entry, file: api.Transfer): Child[] {
   const { id, outgoing, path } = file;
   // The node keeps an old offer until a neighbour has confirmed the time.
   const hasLapsed = file.state === "offered" && Date.now() - entry.time >= LIFE_MS;
-  const state = entry.state === "expired" || hasLapsed ? "expired" : file.state;
+  const state = file.code === "expired" || entry.state === "expired" || hasLapsed ? "expired" : file.state;
   const words = {
     hashing: "Reading it",
     offered: outgoing ? "Offered; it moves once they accept, while both of you have ToM open" : "Offered to you",
@@ -46,7 +43,7 @@ export function fileBody(tom: Tom, entry: Entry, file: api.Transfer): Child[] {
     done: outgoing ? "✓ Delivered and verified" : "✓ Arrived and verified",
     failed: `Stopped: ${file.error}`,
     cancelled: whyCancelled(file),
-    expired: whyExpired(entry),
+    expired: whyExpired(outgoing),
   }[state];
   const isOver = state === "done" || state === "cancelled" || state === "expired";
   const mayGet = !outgoing && (state === "offered" || state === "failed");

@@ -24,8 +24,9 @@ function stateOf({ proofs, state }: Entry): HTMLElement {
 }
 
 function proofsOf(names: Names, entry: Entry): HTMLElement {
-  const line = ({ address, proven }: api.Proof) =>
-    el("li", {}, names.tagOf(address), proven ? ": proven" : ": no proof");
+  const whyNot = (code: api.Proof["code"]) => (code === "retired" ? ": their key is retired" : ": no proof");
+  const line = ({ address, proven, code }: api.Proof) =>
+    el("li", {}, names.tagOf(address), proven ? ": proven" : whyNot(code));
   const summary = el("summary", {}, stamp(timeOfWriting(entry)), " · ", stateOf(entry));
   return el("details", {}, summary, el("ul", {}, ...(entry.proofs ?? []).map(line)));
 }

@@ -34,8 +34,8 @@ export interface Entry {
   data?: Uint8Array<ArrayBuffer>;
   file?: api.Transfer;
   state?: State;
-  /** Why it has expired before its time: the user has blocked the other end, or that key is retired. */
-  cutShortBy?: "block" | "retirement";
+  /** Why a message has expired before its time. */
+  cutShortBy?: "retirement";
   holders?: number;
   path?: api.Path | null;
   /** The last node on the way of a message that has come. */
@@ -122,6 +122,7 @@ export function entryOfPost(own: string, peer: string, post: api.Post): NewEntry
 export function isSettled(entry: Entry): boolean {
   const { file, mine, post, proofs, state } = entry;
   if (entry.isInterrupted) return true;
+  if (file?.code === "blocked" && state !== "expired") return false;
   if (file) return file.state === "done" || file.state === "cancelled" || state === "expired";
   if (!mine || state === "expired") return true;
   if (state === "unknown") return Date.now() - entry.time >= LIFE_MS;

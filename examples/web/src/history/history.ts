@@ -175,7 +175,8 @@ export class History {
   async #insert(stores: Stores, fresh: NewEntry, isUnread: boolean): Promise<Entry | undefined> {
     const { entries, conversations, posts } = stores;
     const key = keyOf(fresh);
-    if (await result((fresh.post ? posts : entries).count(key))) return undefined;
+    // An unconfirmed post may come again long after its day.
+    if ((await result(entries.count(key))) || (fresh.post && (await result(posts.count(key))))) return undefined;
     const conversation = await conversationOf(conversations, fresh.peer);
     const entry = marked({ ...fresh, time: nextTime(conversation) });
     include(conversation, entry, isUnread);

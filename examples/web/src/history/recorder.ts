@@ -33,6 +33,9 @@ const advance =
   (state: State) =>
   ({ state: known = "pending" }: Entry) => ({ state: STATES.indexOf(state) > STATES.indexOf(known) ? state : known });
 
+/** The node refuses a question about a transfer or a post that it has forgotten. */
+const ifUnknown = (error: { input?: boolean }) => (error.input ? undefined : Promise.reject(error));
+
 const STRICT_UTF8 = new TextDecoder("utf-8", { fatal: true });
 
 /** The text alone would lose the bytes that are no UTF-8, and the node keeps nothing that is confirmed. */
@@ -109,7 +112,8 @@ export class Recorder {
   }
 
   async noteGroups(groups: api.Group[]): Promise<void> {
-    for (const { group, name } of groups.filter(({ state }) => state === "member")) {
+    // Somebody who was removed still gets the posts that their node has proven.
+    for (const { group, name } of groups.filter(({ state, unread }) => state === "member" || unread > 0)) {
       if (!this.#followed.has(group)) void this.#follow(group);
       if (this.history.conversations.get(group)?.title !== name) await this.history.choose(group, { title: name });
     }
@@ -207,22 +211,15 @@ export class Recorder {
     }
   }
 
-  async #catchUpOnFile(entry: Entry, file: api.Transfer | undefined): Promise<void> {
-    const changes: Partial<Entry> = file ? { file } : { state: "expired", cutShortBy: await this.#whyDropped(entry) };
-    await this.history.change(keyOf(entry), () => changes);
-  }
-
-  /** The node forgets the unanswered offers of somebody who is shut out, without an event. */
-  async #whyDropped({ peer, mine, time }: Entry): Promise<Entry["cutShortBy"]> {
-    if (mine || Date.now() - time >= LIFE_MS) return undefined;
-    if ((await this.#retired()).includes(peer)) return "retirement";
-    return (await this.tom.request({ do: "blocked" })).includes(peer) ? "block" : undefined;
+  async #catchUpOnFile(entry: Entry, listed: api.Transfer | undefined): Promise<void> {
+    // The list has only the latest of those that have ended.
+    const file = listed ?? (await this.tom.request({ do: "transfer_status", transfer: entry.id }).catch(ifUnknown));
+    await this.history.change(keyOf(entry), () => (file ? { file } : { state: "expired" }));
   }
 
   async #catchUpOnPost(entry: Entry, expires: number): Promise<void> {
     const group = this.tom.group(entry.peer);
-    // The node refuses if it has no such post any more.
-    const proofs = await group.proofs(entry.id).catch((error) => (error.input ? undefined : Promise.reject(error)));
+    const proofs = await group.proofs(entry.id).catch(ifUnknown);
     const isOver = !proofs || 1_000 * expires <= Date.now();
     await this.history.change(keyOf(entry), (known) => ({
       proofs: proofs ?? known.proofs,

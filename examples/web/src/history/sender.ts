@@ -127,7 +127,9 @@ export class Sender {
     const noneIfRefused = (error: unknown) => (error instanceof RequestError ? [] : Promise.reject(error));
     let after: number | undefined = 0;
     while (after !== undefined) {
-      const page: api.Post[] = await this.tom.request({ do: "posts", group: send.peer, after }).catch(noneIfRefused);
+      // Only the recorder confirms posts.
+      const request: api.PostsRequest = { do: "posts", group: send.peer, after, handled: 0 };
+      const page: api.Post[] = await this.tom.request(request).catch(noneIfRefused);
       const post = page.find(isIt);
       if (post) return this.#entryOfPost(send, post);
       after = page.at(-1)?.place;
