@@ -1,4 +1,4 @@
-//! A group's part of a budget for posts, and how its authors share that. Spec: tuning, "Groups".
+//! A group's part of a budget for posts, and how its authors share that. Spec: tuning-ends, "Groups".
 
 use alloc::collections::BTreeMap;
 
