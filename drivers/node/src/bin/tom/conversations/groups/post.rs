@@ -202,13 +202,15 @@ async fn report(
         say::line(format_args!("{state}  {name}"));
     }
     let proven = proven_count(&proofs);
-    let afterwards = match code_of(&proofs) {
-        Code::Expired => {
-            "by this machine's clock its day is over, so the others will not get it: post it again"
-        }
-        Code::Retired => "nothing goes to a retired key",
-        _ if has_stopped => say::NEXT_NODE_TRIES,
-        _ => "the node goes on trying while it runs",
+    let why_not = code_of(&proofs);
+    let afterwards = if why_not == Code::Expired {
+        "by this machine's clock its day is over, so the others will not get it: post it again"
+    } else if why_not == Code::Retired {
+        "nothing goes to a retired key"
+    } else if has_stopped {
+        say::NEXT_NODE_TRIES
+    } else {
+        "the node goes on trying while it runs"
     };
     say::line(match proofs.len() {
         0 => format!("post {post} is for nobody: the group had no other member"),
