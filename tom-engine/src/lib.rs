@@ -139,6 +139,8 @@ pub mod wire;
 pub use api::port::Port;
 pub use base::Recorder;
 pub use carrier::{Carrier, CarrierError, CarrierId};
+#[doc(hidden)]
+pub use engine::Outcomes;
 pub use engine::{Acceptance, Config, Engine, Manner, Setup, TransportConfig};
 pub use invite::{Invite, InviteError, ParsePeerError, Peer};
 pub use join::{Contacts, JoinConfig};

@@ -49,6 +49,10 @@ macro_rules! kinds {
 kinds! {
     /// The recent jumps of the clock. Messages in the spool, which come next, depend on them.
     Jumps = 0x7f,
+    /// The newest proven messages, for their read receipts.
+    Proven = 0x83,
+    /// How a message has ended, until that is seen.
+    Outcome = 0x84,
     /// The lines that only their other end has called metered.
     Metered = 0x8b,
     /// The pin of somebody who is no contact.
@@ -99,6 +103,8 @@ impl Kind {
             | Self::Verified
             | Self::Doubt => true,
             Self::Jumps
+            | Self::Proven
+            | Self::Outcome
             | Self::Metered
             | Self::Transfer
             | Self::Invitation

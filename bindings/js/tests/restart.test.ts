@@ -144,9 +144,9 @@ test("sends that wait during a restart are proven, and arrive once", async (t) =
   assert.deepEqual(heard, ["hi", ...texts, "last"]);
 });
 
-for (const isForgotten of [false, true]) {
-  const outcome = isForgotten ? "says that it is unknown if the node has forgotten it" : "asks the node for it";
-  test(`a send that has missed its proof ${outcome}`, async (t) => {
+for (const restartsAgain of [false, true]) {
+  const when = restartsAgain ? "after a further restart" : "in the run that has got it";
+  test(`a send that has missed its proof asks the node for it ${when}`, async (t) => {
     const [node, away] = [await running(t), await running(t)];
     // Without this link, the program does not find its node.
     const link = join(folder(), "node");
@@ -165,20 +165,43 @@ for (const isForgotten of [false, true]) {
     away.child.kill("SIGCONT");
     const other = await attached(t, node.data);
     await until(async () => (await other.request({ do: "outbox" })).length === 0);
-    if (isForgotten) await node.stop("SIGTERM").then(node.start);
+    if (restartsAgain) await node.stop("SIGTERM").then(node.start);
     await symlink(node.data, link);
-    for (const end of await ends) {
-      if (!isForgotten) assert.equal(end.status, "fulfilled");
-      else {
-        assert.ok(end.status === "rejected" && end.reason instanceof UnprovenError && end.reason.unknown);
-        assert.match(end.reason.message, /the outcome is unknown/);
-      }
-    }
+    for (const end of await ends) assert.equal(end.status, "fulfilled");
     await ann.send(ben.address, "end", { timeout_ms });
     await until(() => heard.includes("end"));
     assert.deepEqual(heard, ["hi", ...texts, "last", "end"]);
   });
 }
+
+test("a send says that its outcome is unknown if the node has forgotten the message", async (t) => {
+  const node = await running(t, "--no-store");
+  const [ann, away] = [await attached(t, node.data), await own(t)];
+  const { address } = away;
+  await away.close();
+  const end = ann.send(address, "hi", { timeout_ms }).catch((error) => error);
+  // Its answer follows that of the send.
+  await ann.submit(address, "last");
+  await node.stop();
+  await node.start();
+  const error = await end;
+  assert.ok(error instanceof UnprovenError && error.unknown);
+  assert.match(error.message, /the outcome is unknown/);
+});
+
+test("a program hears of a message that has ended in an earlier run of its own node, and only once", async (t) => {
+  const [data, away] = [folder(), await own(t)];
+  const { address } = away;
+  await away.close();
+  const before = await own(t, [], { data });
+  const id = await before.submit(address, "hi");
+  await before.request({ do: "recall", id });
+  await before.close();
+  const after = await own(t, [], { data });
+  const heard = await new Promise((resolve) => after.onEvent((it) => it.event === "message" && resolve(it)));
+  assert.deepEqual(heard, { event: "message", id, state: "expired" });
+  assert.deepEqual(await after.request({ do: "outcomes" }), []);
+});
 
 test("a send that the node has not answered is in doubt, and only those behind it go to the next run", async (t) => {
   const node = await running(t);

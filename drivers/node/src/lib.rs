@@ -255,7 +255,8 @@
 //!
 //! # Status and events
 //!
-//! [`Client::report`] describes the node, and [`Client::outbox`] lists its messages that are under way. A node in the
+//! [`Client::report`] describes the node, and [`Client::outbox`] lists its messages that are under way. The request
+//! [`Outcomes`](api::request::Outcomes) lists those that have ended unseen, also while the node was off. A node in the
 //! open network also works for others: [`Client::role`] names that work, [`Client::score`] weighs it against what the
 //! node takes, and [`Client::vital_signs`] shows the network's health.
 //!

@@ -65,6 +65,8 @@ pub(crate) struct Inner {
     pub(crate) commands: mpsc::Sender<Command>,
     pub(crate) inbox: Arc<Inbox>,
     pub(crate) events: broadcast::WeakSender<api::Event>,
+    /// Counts the streams of events in this process.
+    pub(crate) streams: std::sync::Weak<()>,
     pub(crate) broadcasts: broadcast::WeakSender<Broadcast>,
 }
 
@@ -253,9 +255,23 @@ impl Client {
     }
 
     /// Returns a stream of the node's events from now on. Each stream gets every event.
+    ///
+    /// It begins with the ends that no program has seen of the messages from before the node's start. An end that it has
+    /// returned counts as seen, so [`request::Outcomes`] does not list it.
     #[must_use]
     pub fn api_events(&self) -> ApiEvents {
-        ApiEvents(subscribe(&self.inner.events))
+        self.events_for(self.inner.streams.upgrade())
+    }
+
+    /// The same for a client of the local API, which may be any of the node's programs. It sees no outcome.
+    #[cfg(feature = "local-api")]
+    pub(crate) fn relayed_events(&self) -> ApiEvents {
+        self.events_for(None)
+    }
+
+    fn events_for(&self, owner: Option<Arc<()>>) -> ApiEvents {
+        let live = subscribe(&self.inner.events);
+        ApiEvents::new(live, self.inner.commands.downgrade(), owner)
     }
 
     /// Returns a stream of the open network's broadcasts from now on. [`request::Broadcast`] sends one.
@@ -382,7 +398,7 @@ impl Client {
         Ok(dialled.ok)
     }
 
-    /// Gives undelivered messages to holders for up to 2 s, stops the node and tells its neighbours. Those messages also
+    /// Gives undelivered messages and recalls to holders for up to 2 s, stops the node and tells its neighbours. Those messages also
     /// wait in the [store](Builder::store) for the next start. Without a store, those that nobody holds are lost;
     /// [`request::Deposit`] says beforehand whether there are any.
     ///
@@ -397,7 +413,9 @@ impl Client {
             .await
             .is_ok_and(|done| !done.ok)
         {
-            tracing::info!("the node stops with messages that no other node holds");
+            tracing::info!(
+                "the node stops with messages that no other node holds, or with recalls that are not confirmed"
+            );
         }
         if !crate::flavour::ROUTER
             && self

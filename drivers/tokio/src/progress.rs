@@ -23,6 +23,9 @@ struct Shared {
     has_news: bool,
     has_ended: bool,
     waiter: Option<(Waker, Interest)>,
+    /// The watcher only passes the progress on, to another process.
+    is_relayed: bool,
+    is_end_read: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,6 +53,8 @@ pub(crate) fn channel() -> (Reporter, Watcher) {
         has_news: false,
         has_ended: false,
         waiter: None,
+        is_relayed: false,
+        is_end_read: false,
     }));
     (Reporter(shared.clone()), Watcher(shared))
 }
@@ -71,6 +76,27 @@ impl Reporter {
     pub(crate) fn is_watched(&self) -> bool {
         Arc::strong_count(&self.0) > 1
     }
+
+    pub(crate) fn is_awaited(&self) -> bool {
+        lock(&self.0).waiter.is_some()
+    }
+
+    /// Ends the reports. Returns `None` unless the watcher passes them on.
+    pub(crate) fn into_relay(self) -> Option<Relay> {
+        let is_relayed = lock(&self.0).is_relayed;
+        is_relayed.then(|| Relay(self.0.clone()))
+    }
+}
+
+/// Shows when a watcher has passed the end on.
+#[derive(Debug)]
+pub(crate) struct Relay(Arc<Mutex<Shared>>);
+
+impl Relay {
+    /// Whether it has. `None` while it still may.
+    pub(crate) fn has_told(&self) -> Option<bool> {
+        (Arc::strong_count(&self.0) == 1).then(|| lock(&self.0).is_end_read)
+    }
 }
 
 impl Drop for Reporter {
@@ -88,6 +114,14 @@ impl Drop for Reporter {
 impl Watcher {
     pub(crate) fn get(&self) -> Progress {
         lock(&self.0).progress
+    }
+
+    /// The progress so far goes to another process. Drop the watcher once that has it.
+    #[cfg(feature = "local-api")]
+    pub(crate) fn relay(&self) {
+        let mut shared = lock(&self.0);
+        shared.is_relayed = true;
+        shared.is_end_read = crate::sending::is_settled(shared.progress.state);
     }
 
     /// Ready with whether anything has changed since the last poll.

@@ -9,6 +9,8 @@
 mod calls;
 mod event;
 mod input;
+#[cfg(feature = "open")]
+mod outcomes;
 mod output;
 #[doc(hidden)]
 pub mod ports;
@@ -25,6 +27,9 @@ mod wait;
 pub use crate::timer::{Deadline, WakeReason};
 pub use event::{Event, MessageState, Role};
 pub use input::{Command, Input, LinkEvent, LinkId, Outgoing, SendResult, SkipNotice};
+#[cfg(feature = "open")]
+#[doc(hidden)]
+pub use outcomes::Proven;
 pub use output::{DeliveryId, Incoming, Output, ShortBuffer, Ticket, Transmit, Verdict};
 pub use protection::{PairStatus, Policy, Protection};
 pub use record::{Record, RecordKey, RecordKind};

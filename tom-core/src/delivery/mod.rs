@@ -22,6 +22,8 @@ mod pair_keys;
 mod persist;
 mod probing;
 mod prove;
+#[cfg(feature = "open")]
+mod proven;
 mod receipts;
 mod receive;
 pub(crate) mod record;

@@ -207,6 +207,17 @@ pub(crate) struct Proof {
 }
 
 impl Proof {
+    /// Whether an earlier run has left it. It then has only the message's name, its state and its recipient's handle.
+    #[inline(always)]
+    pub(crate) fn is_restored(&self) -> bool {
+        cfg!(feature = "open") && self.contact.idx == Idx::NONE
+    }
+
+    #[inline(always)]
+    pub(super) fn is_for(&self, contact: ContactRef) -> bool {
+        self.contact == contact || self.is_restored() && self.contact.handle == contact.handle
+    }
+
     /// The entry for an additional envelope of an unsettled message.
     pub(crate) fn of(message: &Message, reference: Reference, secret: Secret) -> Self {
         Self {

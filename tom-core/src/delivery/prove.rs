@@ -61,6 +61,9 @@ impl Messages<'_> {
             }
             Found::Past(idx) => {
                 let proof = self.proofs.get(idx).ok_or(NotProven::Repeat)?;
+                if proof.is_restored() {
+                    return Err(NotProven::Repeat);
+                }
                 if !bool::from(proof.secret.0.ct_eq(&secret.0)) {
                     return Err(NotProven::Wrong);
                 }

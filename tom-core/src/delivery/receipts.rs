@@ -128,7 +128,7 @@ impl Messages<'_> {
                 let read = proof
                     .end
                     .and_then(|state| state.after(Evidence::ReadReceipt));
-                if proof.contact != contact || read.is_none() {
+                if !proof.is_for(contact) || read.is_none() {
                     return;
                 }
                 proof.end = read;

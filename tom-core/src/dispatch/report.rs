@@ -51,7 +51,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     backups: heapless::Vec::new(),
                     next_attempt: None,
                     in_session: proof.in_session,
-                    protection: proof.cover.protection(proof.end?),
+                    protection: (proof.cover.protection(proof.end?))
+                        .filter(|_| !proof.is_restored()),
                     #[cfg(feature = "open")]
                     holders: 0,
                     #[cfg(feature = "open")]

@@ -176,6 +176,8 @@ codes! {
     Retired = "retired", FINAL;
     /// This node has blocked the offer's sender, who is not told. Within the offer's day, `unblock` brings it back.
     Blocked = "blocked", FINAL;
+    /// This node has recalled the message. It may still have arrived.
+    Recalled = "recalled", FINAL;
 }
 
 impl fmt::Display for Code {

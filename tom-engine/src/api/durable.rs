@@ -49,6 +49,7 @@ impl Request {
             Self::SetAnchor(_) => None,
             Self::Read(_)
             | Self::Outbox(_)
+            | Self::Outcomes(_)
             | Self::Path(_)
             | Self::Encryption(_)
             | Self::Prepare(_)

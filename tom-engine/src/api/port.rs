@@ -55,6 +55,11 @@ impl Port {
         Handle(node)
     }
 
+    /// Whether only the engine's rooms write to it.
+    pub(crate) fn is_internal(self) -> bool {
+        self.own().is_some() && self != Self::DISCARD
+    }
+
     /// Which of the engine's own ports this is, if any.
     pub(crate) const fn own(self) -> Option<OwnPort> {
         match self {

@@ -55,6 +55,8 @@ any_reply! {
     Submitted(Submitted),
     /// The reply to `outbox`.
     Outbox(Vec<Unsettled>),
+    /// The reply to `outcomes`.
+    Outcomes(Vec<Ended>),
     /// The reply to `path`.
     Path(Option<Path>),
     /// The reply to `encryption`.
@@ -151,7 +153,7 @@ replies! {
     }
     /// The reply to a request that was carried out and has no other result.
     Done {
-        /// True, except in the reply to a `dial` that has made no link.
+        /// True, except in the reply to a `dial` that has made no link, or to a `deposit` that has left something undone.
         ok: bool,
         /// What this kind of node gives up in carrying out the request, if anything.
         #[serde(skip_serializing_if = "Option::is_none")]
@@ -189,6 +191,19 @@ replies! {
         code: Code,
         /// The same in words for people. The wording may change.
         reason: String,
+    }
+    /// How an outgoing message has ended.
+    Ended {
+        /// The message's id.
+        id: Id,
+        /// The recipient's address.
+        to: Address,
+        /// `delivered`, `read` or `expired`.
+        state: State,
+        /// Why there is no proof: `expired`, `recalled`, `retired` or `too_large`. Null for a proven message.
+        code: Option<Code>,
+        /// The seconds since the node has found that the message has ended.
+        ago_s: u64,
     }
     /// How messages to a peer are encrypted.
     Encryption {

@@ -33,12 +33,16 @@ requests! {
     }
     /// Lists the outgoing messages that are still under way, oldest first.
     "outbox" Outbox -> Vec<reply::Unsettled> {}
+    /// Lists how the messages have ended whose outcome no program has seen, also in earlier runs: the proven ones and then the others, each oldest first.
+    "outcomes" Outcomes -> Vec<reply::Ended> {
+        [/** Whether those that it lists count as seen, and are not listed again. The request `path` does that for one. */ seen: bool],
+    }
     /// Stops sending a message, and tells the nodes that hold it to delete it. The request `path` says whether they have.
     "recall" Recall -> reply::Done {
         /// The id of the message to recall.
         id: Id,
     }
-    /// Returns the attempts to deliver a message, or null if the node has forgotten the message.
+    /// Returns the attempts to deliver a message, or null if the node has forgotten the message. If it has ended, its outcome counts as seen.
     "path" Path -> Option<reply::Path> {
         /// The id of an outgoing message.
         id: Id,
@@ -53,7 +57,7 @@ requests! {
         /// The peer's address.
         address: Address,
     }
-    /// Gives the unproven messages to holders now, before the node stops or sleeps. The reply comes within 2 s, or later over a slow carrier, and is `ok` if each is proven or has a holder.
+    /// Gives the unproven messages and the recalls to holders now, before the node stops or sleeps. The reply comes within 2 s, or later over a slow carrier, and is `ok` if each message is proven or has a holder, and the holders have confirmed each recall.
     "deposit" Deposit -> reply::Done {}
     /// Forgets the pair keys with a peer, so that messages to it may be classical again. Only the user should decide this.
     "unpin" Unpin -> reply::Done {

@@ -34,7 +34,7 @@ counters! {
     sent,
     /// The outgoing messages that were proven delivered.
     delivered,
-    /// The outgoing messages that expired without a proof.
+    /// The outgoing messages that expired without a proof, with those of earlier runs that no program had seen.
     expired,
     /// The outgoing messages that were proven after they had expired.
     late,
@@ -101,6 +101,10 @@ replies! {
         tables: Vec<Table>,
         /// The messages that wait in the store because the tables are full. Null if the node stores no messages.
         queues: Option<Queues>,
+        /// How many messages have ended without a proof or a recall, and without a program seeing that. `outcomes` lists them.
+        unseen_expired: u32,
+        /// How many outcomes were dropped before a program saw them, because the node keeps only so many.
+        outcomes_dropped: u64,
         /// The strangers whose messages this node is taking slowly, at most 64.
         slowed: Vec<Slowed>,
         /// The recipients that say that they are taking this node's messages slowly, at most 64.

@@ -3,6 +3,7 @@
 mod fullness;
 mod jumps;
 mod last_run;
+mod outcomes;
 mod reports;
 mod time;
 
@@ -22,6 +23,8 @@ use crate::output::Outputs;
 use fullness::Fullness;
 use jumps::Jumps;
 use last_run::LastRun;
+pub(crate) use outcomes::Ending;
+use outcomes::Outcomes;
 
 /// Sees every input and output of the core, as a flight recorder does.
 pub trait Recorder: Send + Sync + UnwindSafe + RefUnwindSafe {
@@ -46,6 +49,7 @@ pub(crate) struct Base<K: Keys> {
     jumps: Jumps,
     last_run: LastRun,
     fullness: Fullness,
+    outcomes: Outcomes,
 }
 
 impl<K: Keys> Base<K> {
@@ -65,6 +69,7 @@ impl<K: Keys> Base<K> {
             jumps: Jumps::default(),
             last_run: LastRun::default(),
             fullness: Fullness::default(),
+            outcomes: Outcomes::default(),
         }
     }
 

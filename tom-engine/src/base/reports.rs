@@ -18,14 +18,6 @@ impl<K: Keys> Base<K> {
         crate::HAS_CARRIERS.then(|| self.node.gateway())?
     }
 
-    pub(crate) fn path(&mut self, reference: Reference) -> Option<reply::Path> {
-        self.path_in_core(reference).or_else(|| {
-            let end = self.outputs.resumed.end_of(reference)?;
-            let id = self.outputs.public_id(reference);
-            Some(reply::Path::of_state(id.into(), end))
-        })
-    }
-
     pub(crate) fn message_path(&mut self, reference: Reference) -> Option<MessagePath> {
         let id = self.node.whole_id(reference)?;
         let mut path = self.node.message_path(id)?;
@@ -33,7 +25,7 @@ impl<K: Keys> Base<K> {
         Some(path)
     }
 
-    fn path_in_core(&mut self, reference: Reference) -> Option<reply::Path> {
+    pub(crate) fn path_in_core(&mut self, reference: Reference) -> Option<reply::Path> {
         let id = self.node.whole_id(reference)?;
         let mut path = reply::Path::from(self.message_path(reference)?);
         if path.state.0 == MessageState::Expired {

@@ -7,6 +7,7 @@ mod config;
 mod declines;
 mod links;
 mod messages;
+mod outcomes;
 mod peers;
 mod requests;
 mod setup;
@@ -30,6 +31,7 @@ use crate::rooms::{CoreFacts, Rooms};
 use crate::{HAS_STREAMS, Output, Recorder, Tamperer};
 pub use config::{Config, TransportConfig};
 pub use messages::{Acceptance, Manner};
+pub use outcomes::Outcomes;
 pub use setup::Setup;
 
 /// A whole node without I/O. `K` holds its identity.
@@ -188,6 +190,7 @@ impl<K: Keys> Engine<K> {
             error: Span::from_secs(1),
         });
         messenger.records.follow_time(&mut messenger.base);
+        messenger.store_proven();
         if HAS_STREAMS {
             messenger.base.note_jump();
             rooms.services.limit_doubt(messenger);

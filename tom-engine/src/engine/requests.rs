@@ -14,6 +14,7 @@ use super::Engine;
 use super::declines::Declines;
 use crate::HAS_STREAMS;
 use crate::api::{Code, Reply, Request, RequestError, RequestId, reply};
+use crate::base::Ending;
 use crate::files::Start;
 use crate::kinds::Promise;
 use crate::messenger::{Submission, submitted};
@@ -139,9 +140,12 @@ impl<K: Keys> Engine<K> {
                 &messenger.network,
                 &messenger.rendezvous,
             ))),
+            Request::Outcomes(request) => {
+                Now(Reply::Outcomes(messenger.base.list_outcomes(request.seen)))
+            }
             Request::Recall(request) => {
                 let id = request.id.of_sender(messenger.base.address())?;
-                messenger.recall(id.reference)?;
+                messenger.recall(id.reference, Ending::Recalled)?;
                 Handled::OK
             }
             Request::Path(request) => {

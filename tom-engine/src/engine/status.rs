@@ -56,6 +56,7 @@ impl<K: Keys> Engine<K> {
             holds_mail: it.holds_mail,
             gives_time: it.depth > 0,
         });
+        let (unseen_expired, outcomes_dropped) = base.count_outcomes();
         Status {
             address: base.address().into(),
             handle: base.address().handle().to_string(),
@@ -75,6 +76,8 @@ impl<K: Keys> Engine<K> {
             drops,
             tables,
             queues,
+            unseen_expired,
+            outcomes_dropped,
             declines,
             rendezvous,
             carrier_stats,

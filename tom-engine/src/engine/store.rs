@@ -88,6 +88,11 @@ impl<K: Keys> Engine<K> {
                 }
                 Ok(())
             }
+            Kind::Outcome => messenger.base.restore_outcome(key, record),
+            Kind::Proven => {
+                messenger.base.restore_proven(record);
+                Ok(())
+            }
             Kind::Port => rooms.ports.restore_port(record),
             // A crash has come between its writing and its removal.
             Kind::Barrier => {

@@ -12,6 +12,7 @@ use tom_core::wire::{MessageId, Reference};
 
 use super::path::PeerPath;
 use super::{Messenger, Proof};
+use crate::base::Ending;
 use crate::contacts::ContactList;
 use crate::context::{Context, Live, News, Reach};
 use crate::output::Outputs;
@@ -146,7 +147,7 @@ impl<K: Keys> Context for Messenger<K> {
     }
 
     fn recall_message(&mut self, id: Reference) {
-        let _may_have_been_proven = self.recall(id);
+        let _may_have_been_proven = self.recall(id, Ending::Recalled);
     }
 
     fn awaited_under_way(&mut self) -> SortedSet<MessageId> {

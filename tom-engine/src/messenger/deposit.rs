@@ -1,5 +1,5 @@
-//! A node that may soon stop gives its mail to holders. The requests for that poll the outbox until each message has a
-//! holder, or until a timeout. Spec CUS-19.
+//! A node that may soon stop gives its mail and its recalls to holders. The requests for that poll until each message
+//! has a holder and each recall is confirmed, or until a timeout. Spec CUS-19.
 
 use alloc::vec::Vec;
 
@@ -13,6 +13,10 @@ use crate::spool::MaybeSpool;
 
 const TIMEOUT: Span = Span::from_secs(2);
 const POLL_INTERVAL: Span = Span::from_millis(50);
+/// A holder confirms a recall only when it is asked again, once its own replicas have confirmed. Spec CUS-26.
+const ASK_AGAIN: Span = Span::from_millis(500);
+/// So a recall may take this many round trips over a carrier.
+const RECALL_ROUND_TRIPS: u64 = 3;
 const MAX_WAITING: usize = 64;
 
 #[derive(Debug, Default)]
@@ -22,6 +26,9 @@ pub(super) struct Deposits {
     poll_at: Option<Instant>,
     /// The time of the last request that has timed out. Earlier messages have had their chance.
     given_up: Option<Instant>,
+    last_recall: Option<Instant>,
+    /// When the core last got the command `Deposit` for a request.
+    hurried_at: Option<Instant>,
 }
 
 impl Deposits {
@@ -43,6 +50,25 @@ impl Deposits {
     pub(super) fn push(&mut self, now: Instant, id: RequestId) {
         self.waiting.push((id, now));
         self.poll_at = Some(now);
+        self.hurried_at = Some(now);
+    }
+
+    pub(super) const fn note_recall(&mut self, now: Instant) {
+        self.last_recall = Some(now);
+    }
+
+    /// The age of the newest message that only this node has, or of the newest recall while any is open.
+    pub(super) fn youngest_undone<K: Keys>(
+        &self,
+        base: &mut Base<K>,
+        spool: &MaybeSpool,
+    ) -> Option<Span> {
+        let recalled = self.last_recall.unwrap_or(base.started);
+        let open = base
+            .node
+            .has_open_recalls()
+            .then(|| base.now.since(recalled));
+        open.into_iter().chain(youngest_unkept(base, spool)).min()
     }
 
     #[inline]
@@ -50,16 +76,19 @@ impl Deposits {
         self.poll_at.is_some_and(|at| at <= now)
     }
 
-    /// Answers the requests that have no reason to wait any longer.
-    pub(super) fn poll<K: Keys>(&mut self, base: &mut Base<K>, spool: &MaybeSpool) {
+    /// Answers the requests that have no reason to wait any longer. Returns whether the holders are to be asked again.
+    pub(super) fn poll<K: Keys>(&mut self, base: &mut Base<K>, spool: &MaybeSpool) -> bool {
         let now = base.now;
         self.poll_at = None;
-        let unkept = youngest_unkept(base, spool);
+        let undone = self.youngest_undone(base, spool);
         let is_untried = |age| self.given_up.is_none_or(|at| age < now.since(at));
-        let has_hope = unkept.is_some_and(is_untried);
+        let has_hope = undone.is_some_and(is_untried);
         // A guest's mail has to cross its carrier first.
         let holder = base.gateway().filter(|gateway| gateway.holds_mail);
-        let timeout = TIMEOUT.plus(holder.map_or(Span::ZERO, |it| it.patience));
+        let patience = holder.map_or(Span::ZERO, |it| it.patience);
+        let is_recalling = base.node.has_open_recalls();
+        let round_trips = if is_recalling { RECALL_ROUND_TRIPS } else { 1 };
+        let timeout = TIMEOUT.plus(Span::from_millis(round_trips * patience.as_millis()));
         for (id, asked) in core::mem::take(&mut self.waiting) {
             if has_hope && now.since(asked) < timeout {
                 self.waiting.push((id, asked));
@@ -69,13 +98,20 @@ impl Deposits {
             if has_hope {
                 self.given_up = Some(asked);
             }
-            base.outputs.reply(id, Ok(Reply::done(unkept.is_none())));
+            base.outputs.reply(id, Ok(Reply::done(undone.is_none())));
         }
+        let is_due = |at: Instant| now.since(at) >= ASK_AGAIN.plus(patience);
+        let asks_again =
+            is_recalling && self.poll_at.is_some() && self.hurried_at.is_some_and(is_due);
+        if asks_again {
+            self.hurried_at = Some(now);
+        }
+        asks_again
     }
 }
 
 /// The age of the newest message that only this node has. Those of its guests count as new.
-pub(super) fn youngest_unkept<K: Keys>(base: &mut Base<K>, spool: &MaybeSpool) -> Option<Span> {
+fn youngest_unkept<K: Keys>(base: &mut Base<K>, spool: &MaybeSpool) -> Option<Span> {
     if crate::HAS_CARRIERS && base.node.would_strand_guests() {
         return Some(Span::ZERO);
     }

@@ -118,7 +118,8 @@ impl<K: Keys> Messenger<K> {
                 } else if state == core_api::MessageState::Expired {
                     self.outbox.on_ended_unproven(id.reference());
                 }
-                self.spool.note_settled();
+                self.base.note_state(id, state);
+                self.spool.note_settled(|| self.base.node.recipient_of(id));
                 self.backlog.may_have_room = true;
             }
             Core::Live { id, proven } => {

@@ -78,7 +78,7 @@ use crate::order::Arrivals;
 use crate::pacing::Pacing;
 use crate::ports::{Ports, Shares};
 use crate::rendezvous::Rendezvous;
-use crate::spool::{Clock, MaybeSpool};
+use crate::spool::MaybeSpool;
 use anchors::Anchors;
 use backlog::Backlog;
 pub(crate) use backlog::{Caller, Submission, submitted};
@@ -221,9 +221,7 @@ impl<K: Keys> Messenger<K> {
         for notice in self.arrivals.tick(now) {
             let _reported_again = self.command(notice);
         }
-        if let Some(spool) = self.spool.get_mut() {
-            spool.sweep(Clock::of(&self.base), &mut self.base.outputs);
-        }
+        self.sweep_spool();
         self.records.follow_time(&mut self.base);
         self.base.outputs.writes.tick(now);
         self.base.outputs.fail_overdue_replies(now);
@@ -234,7 +232,9 @@ impl<K: Keys> Messenger<K> {
         }
         if self.deposits.is_due(now) {
             self.feed_or_drain(|| Input::Tick);
-            self.deposits.poll(&mut self.base, &self.spool);
+            if self.deposits.poll(&mut self.base, &self.spool) {
+                self.deposit_now();
+            }
         }
         self.base.report_full_tables();
         self.backlog.expire(&mut self.base, &self.spool);

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use tom_core::api::{Outgoing, RecordKey, RecordKind};
 use tom_core::entropy::Drbg;
 use tom_core::error::{Misuse, Refusal};
-use tom_core::identity::{Handle, Keys};
+use tom_core::identity::{Handle, Keys, PublicKey};
 use tom_core::report::UnsettledMessage;
 use tom_core::time::Span;
 use tom_core::wire::port::PortHeader;
@@ -58,8 +58,16 @@ impl Outbox {
     }
 
     /// The core has refused the record of one of its messages.
-    pub(super) fn on_refused(&mut self, party: Handle, id: MessageId) {
-        self.numbering.note_refused(party, id);
+    pub(super) fn on_refused<K: Keys>(
+        &mut self,
+        base: &mut Base<K>,
+        id: MessageId,
+        to: PublicKey,
+        port: Port,
+    ) {
+        self.numbering.note_refused(port.party(to.handle()), id);
+        base.outputs.note_message(id, port);
+        base.inherit_refused(id, to);
     }
 
     /// Whether stored messages have found no room in this run.
@@ -112,7 +120,7 @@ impl Outbox {
         self.earlier_age.insert(id, age);
         let port = base.node.port_of(id).unwrap_or_default();
         base.outputs.note_message(id, Port(port));
-        base.outputs.resumed.add(id);
+        base.inherit(id);
     }
 
     /// The core has had its records by now.
@@ -132,8 +140,10 @@ impl Outbox {
             base.outputs.push(Output::Forget(key));
             return Ok(());
         }
-        base.outputs.resumed.add(MessageId(id));
-        spool.restore_outgoing(Clock::of(base), id, version, head, age)
+        let port = spool.restore_outgoing(Clock::of(base), id, version, head, age)?;
+        base.outputs.note_message(MessageId(id), port);
+        base.inherit(MessageId(id));
+        Ok(())
     }
 
     /// The core has dropped a record, of any kind.

@@ -10,6 +10,7 @@ use tom_core::api::{DeliveryId, Input, Record, RecordKey, RecordKind};
 use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::Keys;
 use tom_core::time::{Span, UnixTime};
+use tom_core::wire::MessageId;
 
 use super::confirmed::{Confirmation, Confirmed, Mark};
 use super::ends::Ends;
@@ -227,7 +228,9 @@ impl Records {
         }
         let time = base.confirmed_time();
         for key in ends.take_ended(time, MAX_ENDED) {
-            base.outputs.push(Output::Forget(key.into()));
+            if key.kind != RecordKind::Outbox || base.end_inherited(MessageId(key.id)) {
+                base.outputs.push(Output::Forget(key.into()));
+            }
         }
         let take_ended = || self.confirmed.as_mut()?.take_ended(time);
         for id in core::iter::from_fn(take_ended).take(MAX_ENDED) {

@@ -7,33 +7,45 @@ use tom_core::wire::Reference;
 
 use super::Messenger;
 use super::anchors::{Reader, parse_state};
-use super::deposit::youngest_unkept;
 use crate::api::{Reply, RequestError, RequestId, reply, request};
+use crate::base::Ending;
 
 impl<K: Keys> Messenger<K> {
-    pub(crate) fn recall(&mut self, reference: Reference) -> Result<(), Refusal> {
-        let spool = self.spool.get_mut();
-        if spool.is_some_and(|spool| spool.recall(reference, &mut self.base.outputs)) {
+    pub(crate) fn recall(&mut self, reference: Reference, why: Ending) -> Result<(), Refusal> {
+        if self.end_spooled(reference, why) {
             self.outbox.on_ended_unproven(reference);
             return Ok(());
         }
         let id = self.base.node.whole_id(reference);
         let id = id.ok_or(Refusal::Misuse(Misuse::UnknownId))?;
         self.command(Command::Recall(id))?;
+        self.base.keep_end(id, why);
+        self.deposits.note_recall(self.base.now);
         Ok(())
     }
 
     pub(crate) fn path(&mut self, reference: Reference) -> Option<reply::Path> {
-        self.base.path(reference).or_else(|| {
-            let age = self
-                .spool
-                .get()?
-                .age_of_outgoing(self.base.now, reference)?;
-            let id = self.base.outputs.public_id(reference);
-            let mut path = reply::Path::of_state(id.into(), MessageState::Pending);
+        // An end that is about to be reported must not stay unseen.
+        self.drain_core();
+        let end = self.base.see_outcome(reference);
+        self.base.path_in_core(reference).or_else(|| {
+            let id = self.base.outputs.public_id(reference).into();
+            if let Some(end) = end {
+                return Some(reply::Path::of_state(id, end));
+            }
+            let spool = self.spool.get()?;
+            let age = spool.age_of_outgoing(self.base.now, reference)?;
+            let mut path = reply::Path::of_state(id, MessageState::Pending);
             path.age_ms = age.as_millis();
             Some(path)
         })
+    }
+
+    /// Until all records are back, the core lacks the proven messages of the last run.
+    pub(crate) fn store_proven(&mut self) {
+        if !self.records.is_restoring() {
+            self.base.store_proven();
+        }
     }
 
     /// Returns false if this node cannot reach any holder. Spec CUS-19.
@@ -41,10 +53,12 @@ impl<K: Keys> Messenger<K> {
         self.network.links().next().is_some() && self.command(Command::Deposit).is_ok()
     }
 
-    /// The reply says whether every message is proven or has a holder.
+    /// The reply says whether every message is proven or has a holder, and every recall is confirmed.
     pub(crate) fn deposit_on_request(&mut self, id: RequestId) -> Result<(), Refusal> {
         self.deposits.check_room()?;
-        let is_safe = youngest_unkept(&mut self.base, &self.spool).is_none();
+        self.store_proven();
+        let undone = self.deposits.youngest_undone(&mut self.base, &self.spool);
+        let is_safe = undone.is_none();
         if is_safe || !self.deposit_now() {
             self.base.outputs.reply(id, Ok(Reply::done(is_safe)));
         } else {

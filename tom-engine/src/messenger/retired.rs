@@ -6,6 +6,7 @@ use tom_core::identity::{Keys, PublicKey};
 
 use super::Messenger;
 use crate::HAS_STREAMS;
+use crate::base::Ending;
 use crate::sorted::SortedSet;
 use crate::store_key::BadRecord;
 use crate::wire::Reader;
@@ -62,7 +63,7 @@ impl<K: Keys> Messenger<K> {
         let mut recipients = SortedSet::new();
         for message in self.outbox.unsettled(&mut self.base, &self.spool) {
             if self.contacts.is_retired(&message.to) {
-                let _may_just_have_ended = self.recall(message.id.reference());
+                let _may_just_have_ended = self.recall(message.id.reference(), Ending::Retired);
                 recipients.insert(message.to);
             }
         }

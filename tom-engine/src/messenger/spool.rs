@@ -1,13 +1,15 @@
 //! Moves messages between the core and the [spool](crate::spool).
 
 use tom_core::api::DeliveryId;
-use tom_core::error::Refusal;
+use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::Keys;
+use tom_core::wire::Reference;
 
 use super::Messenger;
 use crate::StoreKey;
+use crate::base::Ending;
 use crate::order::delivery_id;
-use crate::spool::Direction;
+use crate::spool::{Clock, Direction};
 
 impl<K: Keys> Messenger<K> {
     /// Takes a record that was read back. It has no bytes if the store has lost it.
@@ -42,7 +44,30 @@ impl<K: Keys> Messenger<K> {
         true
     }
 
-    /// Lets the first messages of each queue move on. Returns false if there was nothing to do.
+    /// Ends the outgoing messages that have expired, if it is time to look.
+    pub(super) fn sweep_spool(&mut self) {
+        let Some(spool) = self.spool.get_mut() else {
+            return;
+        };
+        for name in spool.sweep(Clock::of(&self.base)) {
+            self.end_spooled(name, Ending::Expired);
+        }
+    }
+
+    /// Ends an outgoing message without a proof. Returns false if it does not wait in the store.
+    pub(super) fn end_spooled(&mut self, name: Reference, why: Ending) -> bool {
+        let Some(spool) = self.spool.get_mut() else {
+            return false;
+        };
+        let Some((id, to)) = spool.outgoing_named(name) else {
+            return false;
+        };
+        self.base.end_outside_core(id, to, why);
+        spool.remove_outgoing(name, &mut self.base.outputs);
+        true
+    }
+
+    /// Lets the first messages of the queues move on. Returns false if there was nothing to do.
     pub(super) fn move_spooled(&mut self) -> bool {
         let Some(spool) = self.spool.get_mut() else {
             return false;
@@ -50,13 +75,14 @@ impl<K: Keys> Messenger<K> {
         if self.records.is_restoring() || !spool.take_may_move() {
             return false;
         }
-        // From the end, since a queue that becomes empty is removed.
-        for queue in (0..spool.outgoing_queues()).rev() {
-            while self.move_to_core(queue) {}
-        }
         let now = self.base.now;
+        for queue in spool.take_turns() {
+            while self.move_to_core(queue) {}
+            if let Some(spool) = self.spool.get_mut() {
+                spool.read_outgoing_ahead(queue, now, &mut self.base.outputs);
+            }
+        }
         if let Some(spool) = self.spool.get_mut() {
-            spool.read_ahead(Direction::Outgoing, now, &mut self.base.outputs);
             // What the core has restored must not be overtaken.
             for newest in spool.newest_of_unread_queues() {
                 self.arrivals.release_before(now, newest);
@@ -64,12 +90,12 @@ impl<K: Keys> Messenger<K> {
         }
         while self.take_arrived() {}
         if let Some(spool) = self.spool.get_mut() {
-            spool.read_ahead(Direction::Incoming, now, &mut self.base.outputs);
+            spool.read_incoming_ahead(now, &mut self.base.outputs);
         }
         true
     }
 
-    /// Gives the first message of a queue to the core. Returns whether it has gone, and another follows.
+    /// Gives the first message of a queue to the core. Returns whether it has gone.
     fn move_to_core(&mut self, queue: usize) -> bool {
         let now = self.base.now;
         let Some(first) = self
@@ -93,7 +119,13 @@ impl<K: Keys> Messenger<K> {
             self.drain_core();
         } else if !has_to_wait {
             // It has expired, or can never be sent.
-            self.base.outputs.emit(crate::spool::expired(first.id.0));
+            let is_too_long = matches!(result, Err(Refusal::Misuse(Misuse::TooLong { .. })));
+            let why = if is_too_long {
+                Ending::TooLarge
+            } else {
+                Ending::Expired
+            };
+            self.base.end_outside_core(first.id, first.to, why);
         }
         let Some(spool) = self.spool.get_mut() else {
             return false;
@@ -102,6 +134,7 @@ impl<K: Keys> Messenger<K> {
             spool.put_back(now, queue, first);
             return false;
         }
-        spool.remove_first(now, queue, &mut self.base.outputs)
+        spool.remove_first(now, queue, &mut self.base.outputs);
+        true
     }
 }

@@ -62,11 +62,15 @@ impl<K: Keys> Messenger<K> {
 
     fn restore_to_core(&mut self, record: Record<'_>, age: Span) -> Result<(), Refusal> {
         let RecordKey { kind, id } = record.key;
+        if kind == RecordKind::Outbox && self.base.restore_remains(record.key.into(), record.bytes)
+        {
+            return Ok(());
+        }
         self.records.note_end_of_restored(&record);
         if let Err(refusal) = accepted(self.feed_or_drain(|| Input::Restored(record))) {
             if let Some((to, port)) = record.addressee() {
                 self.outbox
-                    .on_refused(Port(port).party(to.handle()), MessageId(id));
+                    .on_refused(&mut self.base, MessageId(id), to, Port(port));
             }
             // Its mark stays in the store too, for a run that has room.
             if kind == RecordKind::Inbox {

@@ -4,7 +4,6 @@ mod job;
 mod own_messages;
 mod queue;
 mod replies;
-mod resumed;
 mod writes;
 
 use alloc::string::String;

@@ -28,13 +28,18 @@ impl OwnMessages {
         self.ids.insert(number(id));
     }
 
+    #[inline]
+    pub(super) fn contains(&self, id: MessageId) -> bool {
+        self.ids.contains(&number(id))
+    }
+
     /// Returns whether the event is about one of them.
     pub(super) fn absorb(&mut self, event: &Event) -> bool {
         let (Event::Message { id, .. } | Event::Kept { id, .. } | Event::NotKept { id }) = event
         else {
             return false;
         };
-        if !self.ids.contains(&number(*id)) {
+        if !self.contains(*id) {
             return false;
         }
         if let Event::Message { state, .. } = event {

@@ -11,7 +11,6 @@ use tom_core::wire::{Handle, MessageId, Reference};
 use super::Output;
 use super::own_messages::OwnMessages;
 use super::replies::Waiting;
-use super::resumed::Resumed;
 use super::writes::Writes;
 use crate::api::Event;
 use crate::{Port, StoreKey};
@@ -24,7 +23,6 @@ pub(crate) struct Outputs {
     pub(super) queue: VecDeque<Output>,
     pub(super) replies: Waiting,
     pub(crate) writes: Writes,
-    pub(crate) resumed: Resumed,
     own_messages: OwnMessages,
     /// This node's.
     handle: Handle,
@@ -40,7 +38,6 @@ impl Outputs {
             queue: VecDeque::new(),
             replies: Waiting::default(),
             writes: Writes::default(),
-            resumed: Resumed::default(),
             own_messages: OwnMessages::default(),
             handle,
             is_durable,
@@ -50,6 +47,15 @@ impl Outputs {
 
     pub(crate) fn push(&mut self, output: Output) {
         self.queue.push_back(output);
+    }
+
+    pub(crate) fn queued(&self) -> usize {
+        self.queue.len()
+    }
+
+    /// Lets the newest outputs overtake the first so many.
+    pub(crate) fn overtake(&mut self, count: usize) {
+        self.queue.rotate_left(count);
     }
 
     /// The next output for the driver, which has it from `now` on.
@@ -76,7 +82,6 @@ impl Outputs {
         if self.own_messages.absorb(&event) {
             return;
         }
-        self.resumed.note(&event);
         if let Event::Message { id, .. } | Event::Kept { id, .. } | Event::NotKept { id } =
             &mut event
         {
@@ -94,9 +99,15 @@ impl Outputs {
 
     /// Call it for each message that is accepted or restored.
     pub(crate) fn note_message(&mut self, id: MessageId, port: Port) {
-        if port.own().is_some() && port != Port::DISCARD {
+        if port.is_internal() {
             self.own_messages.add(id);
         }
+    }
+
+    /// Whether a room has sent this message, and not the application.
+    #[inline]
+    pub(crate) fn is_own_message(&self, id: MessageId) -> bool {
+        self.own_messages.contains(id)
     }
 
     pub(crate) fn check_room(&self) -> Result<(), Refusal> {

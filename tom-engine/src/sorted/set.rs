@@ -1,6 +1,7 @@
 //! A set in a sorted vector.
 
 use core::fmt;
+use core::ops::RangeBounds;
 
 use super::SortedMap;
 
@@ -37,6 +38,10 @@ impl<T> SortedSet<T> {
 impl<T: Ord> SortedSet<T> {
     pub fn contains(&self, item: &T) -> bool {
         self.0.contains_key(item)
+    }
+
+    pub fn range(&self, range: impl RangeBounds<T>) -> impl Iterator<Item = &T> {
+        self.0.range(range).map(|(item, ())| item)
     }
 
     /// Returns whether it is new.

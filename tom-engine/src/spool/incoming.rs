@@ -114,9 +114,10 @@ impl Spool {
             bytes: head.write(&extra, &message.payload),
             may_linger: false,
         });
-        let queue = self
+        let (at, _) = self
             .incoming
             .push(message.from, message.port, entry(id, version, len, now));
+        let queue = &mut self.incoming.queues[at];
         self.may_move |= queue.ahead + 1 == queue.entries.len();
         let is_released = has_room && queue.in_core == 0;
         if !is_released {
@@ -144,6 +145,13 @@ impl Spool {
     pub(crate) fn newest_of_unread_queues(&self) -> impl Iterator<Item = DeliveryId> {
         let unread = self.incoming.queues.iter().filter(|queue| queue.ahead == 0);
         unread.filter_map(|queue| Some(on_port(queue.port, delivery_id(queue.entries.back()?.id))))
+    }
+
+    /// Asks the driver for the first records of each queue.
+    pub(crate) fn read_incoming_ahead(&mut self, now: Instant, outputs: &mut Outputs) {
+        for at in 0..self.incoming.queues.len() {
+            self.incoming.read_ahead(at, now, outputs);
+        }
     }
 
     pub(crate) fn loaded_incoming(

@@ -3,9 +3,11 @@
 //! Each party has a queue, of which only the ids are in memory. The first few of it are read back ahead of their turn.
 
 mod incoming;
+mod index;
 mod outgoing;
 mod queues;
 mod record;
+mod turns;
 
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span, UnixTime};
@@ -14,10 +16,13 @@ use crate::StoreKey;
 use crate::api::RequestError;
 use crate::api::reply::{Queue, Queues};
 use crate::base::Base;
-use crate::output::Outputs;
 pub(crate) use incoming::{Loaded, on_port};
-pub(crate) use outgoing::expired;
+use index::Index;
 use queues::Side;
+use turns::Turns;
+
+/// The senders whose messages may wait. Each of their queues is read ahead. Those of others stay in the core's inbox.
+const MAX_SENDERS: usize = 1_024;
 
 /// How many messages may wait in the driver's store, in each direction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -97,6 +102,11 @@ impl Clock {
 pub(crate) struct Spool {
     outgoing: Side,
     incoming: Side,
+    /// The queue and the version of each outgoing message, by the first half of its id.
+    by_name: Index,
+    turns: Turns,
+    /// The outgoing queue that was the heaviest at the last sweep, unless another has outgrown it.
+    heaviest: usize,
     /// Whether the core may have room, or a message has been read back.
     may_move: bool,
     sweep_at: Option<Instant>,
@@ -109,8 +119,11 @@ pub(crate) struct MaybeSpool(Option<Spool>);
 impl MaybeSpool {
     pub(crate) fn new(limits: Option<SpoolLimits>) -> Self {
         Self(limits.map(|limits| Spool {
-            outgoing: Side::new(record::OUTGOING, limits),
-            incoming: Side::new(record::INCOMING, limits),
+            outgoing: Side::new(record::OUTGOING, limits, usize::MAX),
+            incoming: Side::new(record::INCOMING, limits, MAX_SENDERS),
+            by_name: Index::default(),
+            turns: Turns::default(),
+            heaviest: 0,
             may_move: false,
             sweep_at: None,
         }))
@@ -130,9 +143,15 @@ impl MaybeSpool {
         self.get()?.sweep_at
     }
 
-    pub(crate) fn note_settled(&mut self) {
+    /// One of the core's messages has a new state, so there may be room for the next.
+    pub(crate) fn note_settled(&mut self, recipient: impl FnOnce() -> Option<PublicKey>) {
         if let Some(spool) = self.get_mut() {
-            spool.may_move = true;
+            spool.give_turns(turns::AFTER_ROOM);
+            if spool.outgoing.by_party.len() > turns::AFTER_ROOM
+                && let Some(to) = recipient()
+            {
+                spool.give_turn_to(to);
+            }
         }
     }
 
@@ -145,14 +164,6 @@ impl MaybeSpool {
 impl Spool {
     pub(crate) const fn take_may_move(&mut self) -> bool {
         core::mem::replace(&mut self.may_move, false)
-    }
-
-    /// Asks the driver for the first records of each queue.
-    pub(crate) fn read_ahead(&mut self, direction: Direction, now: Instant, outputs: &mut Outputs) {
-        match direction {
-            Direction::Outgoing => self.outgoing.read_ahead(now, outputs),
-            Direction::Incoming => self.incoming.read_ahead(now, outputs),
-        }
     }
 
     pub(crate) fn describe(&self) -> Queues {

@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use tom_core::api::{MessageState, Outgoing, Policy};
+use tom_core::api::{Outgoing, Policy};
 use tom_core::error::{Full, Refusal, TableName};
 use tom_core::identity::PublicKey;
 use tom_core::report::UnsettledMessage;
@@ -13,8 +13,9 @@ use zeroize::Zeroizing;
 
 use super::queues::{ALL_AHEAD_BYTES, Entry};
 use super::record::{ANY_PROTECTION, HYBRID, Head, QUIET, TRACE};
+use super::turns::{AFTER_ROOM, AFTER_SWEEP};
 use super::{Clock, Spool};
-use crate::api::{Event, RequestError};
+use crate::api::RequestError;
 use crate::output::Outputs;
 use crate::store_key::BadRecord;
 use crate::{Output, Port};
@@ -23,13 +24,6 @@ use crate::{Output, Port};
 const SWEEP: Span = Span::from_secs(1);
 /// A queue from which nothing has left for this long has stalled.
 const STALLED: Span = Span::from_secs(2);
-
-pub(crate) fn expired(id: [u8; 16]) -> Event {
-    Event::Message {
-        id: MessageId(id),
-        state: MessageState::Expired.into(),
-    }
-}
 
 /// `Prefer` is stored as no policy at all, and so becomes the node's.
 fn policy_flag(policy: Option<Policy>) -> u8 {
@@ -91,11 +85,16 @@ fn has_expired(entry: &mut Entry, clock: Clock) -> bool {
     entry.expiry <= clock.now
 }
 
+/// What the index has of a message.
+const fn locator(queue: usize, version: u32) -> u64 {
+    (queue as u64) << 32 | version as u64
+}
+
 /// The first message of a queue, while it is offered to the core.
 pub(crate) struct First {
     pub(crate) id: MessageId,
     pub(crate) age: Span,
-    to: PublicKey,
+    pub(crate) to: PublicKey,
     left: Span,
     record: Zeroizing<Vec<u8>>,
 }
@@ -170,9 +169,15 @@ impl Spool {
             bytes: head.write(&[], message.payload),
             may_linger: false,
         });
-        self.push_outgoing(head, entry(clock, id.0, version, head));
+        let at = self.push_outgoing(head, entry(clock, id.0, version, head));
+        let queue = &self.outgoing.queues[at];
+        if queue.ahead + 1 == queue.entries.len() {
+            self.turns.give_to(at);
+            self.may_move = true;
+        }
     }
 
+    /// Returns the message's port.
     pub(crate) fn restore_outgoing(
         &mut self,
         clock: Clock,
@@ -180,7 +185,7 @@ impl Spool {
         version: u32,
         head: &[u8],
         age: Span,
-    ) -> Result<(), BadRecord> {
+    ) -> Result<Port, BadRecord> {
         let head = Head::read(head, None).ok_or(BadRecord)?;
         let entry = Entry {
             age: u32::try_from(age.as_secs()).unwrap_or(u32::MAX),
@@ -188,33 +193,83 @@ impl Spool {
             ..entry(clock, id, version, head)
         };
         self.push_outgoing(head, entry);
-        Ok(())
+        self.give_turns(AFTER_ROOM);
+        Ok(head.port)
     }
 
-    fn push_outgoing(&mut self, head: Head, entry: Entry) {
+    /// Returns its queue.
+    fn push_outgoing(&mut self, head: Head, entry: Entry) -> usize {
         self.sweep_at.get_or_insert(entry.since.plus(SWEEP));
-        let queue = self.outgoing.push(head.party, head.port, entry);
-        self.may_move |= queue.ahead + 1 == queue.entries.len();
+        let (at, position) = self.outgoing.push(head.party, head.port, entry);
+        let entry = &self.outgoing.queues[at].entries[position];
+        self.by_name.insert(&entry.id, locator(at, entry.version));
+        self.note_weight(at);
+        at
+    }
+
+    fn note_weight(&mut self, at: usize) {
+        let side = &self.outgoing;
+        let weight = |at: usize| {
+            let usage = side.queues.get(at)?.usage();
+            Some((side.percent(usage), usage.messages))
+        };
+        if weight(at) > weight(self.heaviest) {
+            self.heaviest = at;
+        }
+    }
+
+    /// The queue and the position of the message whose id begins with this name.
+    fn find_outgoing(&self, name: Reference) -> Option<(usize, usize)> {
+        let locator = self.by_name.get(&name.0).next()?;
+        let (at, version) = ((locator >> 32) as usize, locator as u32);
+        let entries = &self.outgoing.queues.get(at)?.entries;
+        // Only the records of old releases share a version.
+        let first = entries.partition_point(|entry| entry.version < version);
+        let position = (first..entries.len()).find(|it| entries[*it].id.starts_with(&name.0))?;
+        Some((at, position))
     }
 
     pub(crate) fn loaded_outgoing(&mut self, id: [u8; 16], bytes: Option<&[u8]>) {
         // It may have expired or been recalled meanwhile.
-        if let Some((at, position)) = self.outgoing.find_ahead(&id) {
+        if let Some((at, position)) = self.find_outgoing(MessageId(id).reference())
+            && let queue = &mut self.outgoing.queues[at]
+            && position < queue.ahead
+        {
             // A missing record is found out when it is its turn.
             let record = bytes.unwrap_or_default().to_vec();
-            self.outgoing.queues[at].entries[position].record = Some(record.into());
+            queue.entries[position].record = Some(record.into());
+            self.turns.give_to(at);
             self.may_move = true;
         }
     }
 
-    pub(crate) const fn outgoing_queues(&self) -> usize {
-        self.outgoing.queues.len()
+    pub(super) fn give_turns(&mut self, count: usize) {
+        self.turns.give_to_next(count);
+        self.may_move = true;
+    }
+
+    /// A recipient that answers must not wait until all absent ones have had their turn.
+    pub(super) fn give_turn_to(&mut self, to: PublicKey) {
+        for at in self.outgoing.by_party.get(to.as_bytes()) {
+            self.outgoing.queues[at as usize].paused_until = Instant::ZERO;
+            self.turns.give_to(at as usize);
+        }
+    }
+
+    /// The queues that are to offer their first messages to the core.
+    pub(crate) fn take_turns(&mut self) -> Vec<usize> {
+        self.turns.take(&self.outgoing.by_party)
+    }
+
+    /// Asks the driver for the first records of a queue.
+    pub(crate) fn read_outgoing_ahead(&mut self, at: usize, now: Instant, outputs: &mut Outputs) {
+        self.outgoing.read_ahead(at, now, outputs);
     }
 
     /// The first message of a queue, if it has been read back. [Put it back](Self::put_back), or
     /// [remove it](Self::remove_first).
     pub(crate) fn take_first(&mut self, now: Instant, at: usize) -> Option<First> {
-        let queue = &mut self.outgoing.queues[at];
+        let queue = self.outgoing.queues.get_mut(at)?;
         let first = queue.entries.front_mut()?;
         if first.stored_expiry.is_some() && first.expiry <= now {
             return None;
@@ -239,54 +294,57 @@ impl Spool {
         }
     }
 
-    /// Returns whether the queue has more.
-    pub(crate) fn remove_first(&mut self, now: Instant, at: usize, outputs: &mut Outputs) -> bool {
-        let queue = &mut self.outgoing.queues[at];
-        let has_more = queue.entries.len() > 1;
-        queue.moved = now;
-        self.outgoing.remove((at, 0), outputs);
-        has_more
+    pub(crate) fn remove_first(&mut self, now: Instant, at: usize, outputs: &mut Outputs) {
+        self.outgoing.queues[at].moved = now;
+        self.remove_at((at, 0), outputs);
+        // The core may have room for more.
+        self.give_turns(AFTER_ROOM);
     }
 
-    /// Removes what has expired, if it is time to look.
-    pub(crate) fn sweep(&mut self, clock: Clock, outputs: &mut Outputs) {
-        let now = clock.now;
-        if self.sweep_at.take_if(|at| *at <= now).is_none() {
-            return;
+    fn remove_at(&mut self, place: (usize, usize), outputs: &mut Outputs) {
+        if let Some(entry) = self.outgoing.remove(place, outputs) {
+            self.by_name
+                .remove(&entry.id, locator(place.0, entry.version));
         }
-        let side = &mut self.outgoing;
-        // From the end, since entries and queues are removed.
-        for at in (0..side.queues.len()).rev() {
-            for position in (0..side.queues[at].entries.len()).rev() {
-                if has_expired(&mut side.queues[at].entries[position], clock)
-                    && let Some(entry) = side.remove((at, position), outputs)
-                {
-                    outputs.emit(expired(entry.id));
+    }
+
+    pub(crate) fn remove_outgoing(&mut self, name: Reference, outputs: &mut Outputs) {
+        if let Some(place) = self.find_outgoing(name) {
+            self.remove_at(place, outputs);
+        }
+    }
+
+    /// Returns the messages that have expired, if it is time to look.
+    pub(crate) fn sweep(&mut self, clock: Clock) -> Vec<Reference> {
+        let (now, mut expired) = (clock.now, Vec::new());
+        if self.sweep_at.take_if(|at| *at <= now).is_none() {
+            return expired;
+        }
+        for at in 0..self.outgoing.queues.len() {
+            for entry in &mut self.outgoing.queues[at].entries {
+                if has_expired(entry, clock) {
+                    expired.push(MessageId(entry.id).reference());
                 }
             }
+            self.note_weight(at);
         }
-        self.sweep_at = (!side.queues.is_empty()).then(|| now.plus(SWEEP));
-        self.may_move = true;
+        let has_more = self.outgoing.usage.messages as usize > expired.len();
+        self.sweep_at = has_more.then(|| now.plus(SWEEP));
+        self.give_turns(AFTER_SWEEP);
+        expired
     }
 
-    /// Returns false if no such message waits here.
-    pub(crate) fn recall(&mut self, id: Reference, outputs: &mut Outputs) -> bool {
-        let is_it = |entry: &Entry| entry.id.starts_with(&id.0);
-        let mut queues = self.outgoing.queues.iter().enumerate();
-        let place =
-            queues.find_map(|(at, queue)| Some((at, queue.entries.iter().position(is_it)?)));
-        let Some(entry) = place.and_then(|place| self.outgoing.remove(place, outputs)) else {
-            return false;
-        };
-        outputs.emit(expired(entry.id));
-        true
+    /// The whole id and the recipient of a message that waits here.
+    pub(crate) fn outgoing_named(&self, name: Reference) -> Option<(MessageId, PublicKey)> {
+        let (at, position) = self.find_outgoing(name)?;
+        let queue = &self.outgoing.queues[at];
+        Some((MessageId(queue.entries[position].id), queue.party))
     }
 
     /// The age of a message that waits here.
-    pub(crate) fn age_of_outgoing(&self, now: Instant, id: Reference) -> Option<Span> {
-        let mut entries = self.outgoing.queues.iter().flat_map(|queue| &queue.entries);
-        let entry = entries.find(|entry| entry.id.starts_with(&id.0))?;
-        Some(age_of(entry, now))
+    pub(crate) fn age_of_outgoing(&self, now: Instant, name: Reference) -> Option<Span> {
+        let (at, position) = self.find_outgoing(name)?;
+        Some(age_of(&self.outgoing.queues[at].entries[position], now))
     }
 
     pub(crate) fn list_outgoing(
@@ -310,13 +368,11 @@ impl Spool {
     }
 
     pub(super) fn stalled_queue(&self, now: Instant, to: &PublicKey) -> Option<RequestError> {
-        let heaviest = self.outgoing.heaviest()?;
-        let own = self
-            .outgoing
-            .queues
-            .iter()
-            .filter(|queue| queue.party == *to);
-        let moved = own.map(|queue| queue.moved).max().unwrap_or(heaviest.moved);
+        let queues = &self.outgoing.queues;
+        let heaviest = queues.get(self.heaviest);
+        let heaviest = heaviest.filter(|queue| !queue.entries.is_empty())?;
+        let own = self.outgoing.queues_of(*to).map(|at| queues[at].moved);
+        let moved = own.max().unwrap_or(heaviest.moved);
         let usage = heaviest.usage();
         (now.since(moved) >= STALLED).then(|| RequestError::OutboxFull {
             heaviest: heaviest.party.into(),

@@ -8,11 +8,11 @@ use tom_core::time::{Instant, UnixTime};
 use zeroize::Zeroizing;
 
 use super::SpoolLimits;
+use super::index::Index;
 use crate::output::Outputs;
 use crate::upgrade::UNORDERED;
 use crate::{Output, Port, StoreKey};
 
-const MAX_PARTIES: usize = 1_024;
 /// How much of one queue is read ahead, and of all together. Each may always have one message.
 const AHEAD_MESSAGES: usize = 64;
 const AHEAD_BYTES: u32 = 128 << 10;
@@ -81,18 +81,25 @@ pub(super) struct Side {
     pub(super) limits: SpoolLimits,
     pub(super) usage: Usage,
     pub(super) ahead_bytes: u64,
-    /// None is empty.
+    /// A queue keeps its place. An empty one is only a free place.
     pub(super) queues: Vec<Queue>,
+    free: Vec<usize>,
+    /// The places of each party's queues.
+    pub(super) by_party: Index,
+    max_queues: usize,
 }
 
 impl Side {
-    pub(super) fn new(kind: u8, limits: SpoolLimits) -> Self {
+    pub(super) fn new(kind: u8, limits: SpoolLimits, max_queues: usize) -> Self {
         Self {
             kind,
             limits,
             usage: Usage::default(),
             ahead_bytes: 0,
             queues: Vec::new(),
+            free: Vec::new(),
+            by_party: Index::default(),
+            max_queues,
         }
     }
 
@@ -102,10 +109,18 @@ impl Side {
         StoreKey(key)
     }
 
+    /// The places of a party's queues, one for each port.
+    pub(super) fn queues_of(&self, party: PublicKey) -> impl Iterator<Item = usize> {
+        let places = self.by_party.get(party.as_bytes()).map(|at| at as usize);
+        places.filter(move |at| self.queues[*at].party == party)
+    }
+
     pub(super) fn find(&self, party: &PublicKey, port: Port) -> Option<usize> {
-        self.queues
-            .iter()
-            .position(|queue| queue.party == *party && queue.port == port)
+        if self.queues.is_empty() {
+            return None;
+        }
+        self.queues_of(*party)
+            .find(|at| self.queues[*at].port == port)
     }
 
     /// The queue and the position of a message that has been asked for.
@@ -137,7 +152,7 @@ impl Side {
             u64::from(usage.messages) < u64::from(self.limits.messages) * times / parts
                 && usage.bytes + u64::from(len) <= self.limits.bytes.saturating_mul(times) / parts
         };
-        (queue.is_some() || self.queues.len() < MAX_PARTIES)
+        (queue.is_some() || self.by_party.len() < self.max_queues)
             && (is_within(self.usage, 1, 1)
                 || friend && is_within(self.usage, 5, 4) && is_within(own, 1, 32))
     }
@@ -151,24 +166,36 @@ impl Side {
             .saturating_add(1)
     }
 
-    /// Puts an entry where its version says. Only one that is read back may belong before others.
-    pub(super) fn push(&mut self, party: PublicKey, port: Port, mut entry: Entry) -> &mut Queue {
-        let at = self.find(&party, port).unwrap_or_else(|| {
-            let moved = entry.since;
-            let paused_until = Instant::ZERO;
-            let entries = VecDeque::new();
-            self.queues.push(Queue {
-                party,
-                port,
-                entries,
-                bytes: 0,
-                ahead: 0,
-                in_core: 0,
-                moved,
-                paused_until,
-            });
-            self.queues.len() - 1
-        });
+    fn add_queue(&mut self, party: PublicKey, port: Port, now: Instant) -> usize {
+        let queue = Queue {
+            party,
+            port,
+            entries: VecDeque::new(),
+            bytes: 0,
+            ahead: 0,
+            in_core: 0,
+            moved: now,
+            paused_until: Instant::ZERO,
+        };
+        let at = self.free.pop().unwrap_or(self.queues.len());
+        match self.queues.get_mut(at) {
+            Some(free) => *free = queue,
+            None => self.queues.push(queue),
+        }
+        self.by_party.insert(party.as_bytes(), at as u64);
+        at
+    }
+
+    /// Puts an entry where its version says. Only one that is read back may belong before others. Returns its queue and
+    /// its position.
+    pub(super) fn push(
+        &mut self,
+        party: PublicKey,
+        port: Port,
+        mut entry: Entry,
+    ) -> (usize, usize) {
+        let known = self.find(&party, port);
+        let at = known.unwrap_or_else(|| self.add_queue(party, port, entry.since));
         let queue = &mut self.queues[at];
         self.usage.messages += 1;
         self.usage.bytes += u64::from(entry.len);
@@ -176,16 +203,16 @@ impl Side {
         if entry.version <= UNORDERED {
             entry.version = queue.entries.back().map_or(UNORDERED, |last| last.version);
         }
-        let at = queue
+        let position = queue
             .entries
             .partition_point(|other| other.version <= entry.version);
-        queue.entries.insert(at, entry);
-        queue
+        queue.entries.insert(position, entry);
+        (at, position)
     }
 
     /// The queue that takes the most of the limits.
     pub(super) fn heaviest(&self) -> Option<&Queue> {
-        let queues = self.queues.iter();
+        let queues = self.queues.iter().filter(|queue| !queue.entries.is_empty());
         queues.max_by_key(|queue| self.percent(queue.usage()))
     }
 
@@ -207,29 +234,35 @@ impl Side {
         self.usage.messages -= 1;
         self.usage.bytes -= len;
         if queue.entries.is_empty() {
-            self.queues.remove(at);
+            queue.entries = VecDeque::new();
+            self.by_party.remove(queue.party.as_bytes(), at as u64);
+            self.free.push(at);
+        }
+        if self.usage.messages == 0 {
+            self.queues = Vec::new();
+            self.free = Vec::new();
         }
         outputs.push(Output::Forget(self.key(entry.id)));
         Some(entry)
     }
 
-    /// Asks for the first records of each queue.
-    pub(super) fn read_ahead(&mut self, now: Instant, outputs: &mut Outputs) {
-        for at in 0..self.queues.len() {
-            let mut bytes = self.queues[at].ahead_bytes();
-            while let queue = &mut self.queues[at]
-                && let Some(&Entry { id, len, .. }) = queue.entries.get(queue.ahead)
-                && queue.paused_until <= now
-                && (queue.ahead == 0
-                    || queue.ahead < AHEAD_MESSAGES
-                        && bytes < AHEAD_BYTES
-                        && self.ahead_bytes < ALL_AHEAD_BYTES)
-            {
-                queue.ahead += 1;
-                bytes += len;
-                self.ahead_bytes += u64::from(len);
-                outputs.push(Output::Load(self.key(id)));
-            }
+    /// Asks for the first records of a queue.
+    pub(super) fn read_ahead(&mut self, at: usize, now: Instant, outputs: &mut Outputs) {
+        let Some(mut bytes) = self.queues.get(at).map(Queue::ahead_bytes) else {
+            return;
+        };
+        while let queue = &mut self.queues[at]
+            && let Some(&Entry { id, len, .. }) = queue.entries.get(queue.ahead)
+            && queue.paused_until <= now
+            && (queue.ahead == 0
+                || queue.ahead < AHEAD_MESSAGES
+                    && bytes < AHEAD_BYTES
+                    && self.ahead_bytes < ALL_AHEAD_BYTES)
+        {
+            queue.ahead += 1;
+            bytes += len;
+            self.ahead_bytes += u64::from(len);
+            outputs.push(Output::Load(self.key(id)));
         }
     }
 

@@ -76,7 +76,7 @@ fn recall(net: &mut Net, id: MessageId) {
 }
 
 fn recalling_at(net: &mut Net, id: MessageId) -> u32 {
-    let path = net.host(ANN).engine.messenger.base.path(id.reference());
+    let path = net.host(ANN).engine.messenger.path(id.reference());
     path.unwrap().recalling_at.unwrap()
 }
 
@@ -520,7 +520,7 @@ fn recall_after_restarts(net: &mut Net, senders: Range<u8>) -> usize {
     }
     for _ in 0..400 {
         open.retain(|(sender, id, deposit)| {
-            let path = net.host(*sender).engine.messenger.base.path(id.reference());
+            let path = net.host(*sender).engine.messenger.path(id.reference());
             let is_open = path.unwrap().recalling_at > Some(0);
             let mut disks = net
                 .hosts

@@ -14,6 +14,7 @@ mod mail;
 #[path = "../../../tom-core/tests/network.rs"]
 pub(crate) mod network;
 mod order;
+mod outcomes;
 mod pacing;
 mod rendezvous;
 mod requests;
@@ -50,6 +51,7 @@ struct Host {
     at: SocketAddr,
     disk: Disk,
     writes: u64,
+    loads: usize,
     /// The records that the engine has left to its driver to remove.
     expiring: BTreeSet<StoreKey>,
     /// How many records it has refused at its start.
@@ -175,6 +177,7 @@ impl Net {
                 at,
                 disk,
                 writes,
+                loads: 0,
                 expiring: BTreeSet::new(),
                 refused,
                 disk_hangs: false,
@@ -372,6 +375,7 @@ impl Host {
                 Output::Forget(key) => _ = self.disk.remove(&key),
                 Output::Load(_) if self.disk_hangs => {}
                 Output::Load(key) => {
+                    self.loads += 1;
                     self.engine
                         .loaded(now, key, self.disk.get(&key).map(|(.., bytes)| &bytes[..]))
                 }

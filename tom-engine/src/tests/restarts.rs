@@ -84,6 +84,23 @@ fn a_deposit_says_that_no_holder_has_answered() {
     assert!(!deposit(&mut net, 2));
 }
 
+// Covers: CUS-19
+#[test]
+fn a_deposit_is_ok_only_once_the_holders_have_confirmed_a_recall() {
+    let mut net = row(3);
+    net.stop(2);
+    let id = net.send(3, 2, b"oops");
+    assert!(deposit(&mut net, 3));
+    net.loss_percent = 100;
+    net.call(3, request::Recall::new(id.into())).unwrap();
+    assert!(!deposit(&mut net, 3));
+    start(&mut net, 3);
+    assert!(!deposit(&mut net, 3));
+    net.loss_percent = 0;
+    net.run(60);
+    assert!(deposit(&mut net, 3));
+}
+
 /// HYB-24.
 // Covers: HYB-24
 #[test]

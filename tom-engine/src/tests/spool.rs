@@ -1,6 +1,7 @@
 //! What the core has no room for waits in the store. Spec: flow, "Waiting in the store".
 
 use tom_core::error::Refusal;
+use tom_core::identity::PublicKey;
 
 use super::*;
 use crate::SpoolLimits;
@@ -9,9 +10,9 @@ use crate::api::request::{Path, Recall, Submit};
 
 const LIMIT: usize = 320;
 /// What one party may have in the core's outbox or inbox.
-const IN_CORE: usize = 96;
+pub(super) const IN_CORE: usize = 96;
 
-fn start(net: &mut Net, number: u8) {
+pub(super) fn start(net: &mut Net, number: u8) {
     let spool = Some(SpoolLimits {
         messages: LIMIT as u32,
         bytes: 1_000_000,
@@ -30,7 +31,7 @@ fn start(net: &mut Net, number: u8) {
     }
 }
 
-fn nodes(numbers: &[u8]) -> Net {
+pub(super) fn nodes(numbers: &[u8]) -> Net {
     let mut net = Net::new();
     numbers.iter().for_each(|number| start(&mut net, *number));
     net.run(1);
@@ -74,7 +75,7 @@ fn the_end_of_each_message_from_before_a_restart_can_be_asked_for() {
     start(&mut net, 2);
     net.run(60);
     let mut state_of = |id: tom_core::wire::MessageId| {
-        let path = net.host(1).engine.messenger.base.path(id.reference());
+        let path = net.host(1).engine.messenger.path(id.reference());
         path.map(|it| it.state.0)
     };
     assert_eq!(state_of(recalled.id), Some(MessageState::Expired));
@@ -158,6 +159,55 @@ fn a_recall_by_the_second_half_of_an_id_is_refused_with_the_remedy() {
     let second_half = id.to_string()[16..].parse().unwrap();
     let error = net.call(1, Recall::new(second_half)).unwrap_err();
     assert!(error.to_string().contains("all 32 digits"), "{error}");
+}
+
+/// A recipient that is nobody's key.
+fn absent(number: usize) -> PublicKey {
+    let bytes = |attempt: usize| crate::wire::hash(&[&numbered(number, 8), &numbered(attempt, 8)]);
+    let mut keys = (0..).filter_map(|attempt| PublicKey::from_bytes(bytes(attempt)).ok());
+    keys.next().unwrap()
+}
+
+// Covers: FLW-24
+#[test]
+fn the_store_takes_as_many_recipients_as_messages_and_each_gets_its_turn() {
+    const RECIPIENTS: usize = 1_200;
+    let start = |net: &mut Net| {
+        let config = Config {
+            spool: Some(SpoolLimits::default()),
+            ..Config::default()
+        };
+        net.start(1, Settings::default().durable(true), config);
+    };
+    let mut net = Net::new();
+    net.capacities = Capacities::desktop().outbox(16).proofs(32);
+    start(&mut net);
+    for number in 0..RECIPIENTS {
+        let (now, host) = (net.now, net.host(1));
+        let message = Outgoing::new(absent(number), b"notice");
+        host.engine.send(now, message).unwrap();
+        host.drain(now);
+    }
+    let last = net.send(1, 2, b"last");
+    net.drain();
+    start(&mut net);
+    let waiting = net.host(1).engine.outbox();
+    assert_eq!(waiting.len(), RECIPIENTS + 1);
+    // Neither the start nor a free place in the core makes it read every queue.
+    let read = net.host(1).loads;
+    net.call(1, Recall::new(waiting[0].id.into())).unwrap();
+    assert!(read <= 32 && net.host(1).loads <= 128, "{read}");
+
+    for message in waiting[1..].iter().rev().filter(|it| it.id != last) {
+        let (now, host) = (net.now, net.host(1));
+        let recall = Recall::new(message.id.into()).into();
+        host.engine.request(now, recall).unwrap();
+        host.drain(now);
+    }
+    net.start(2, Settings::default(), Config::default());
+    net.keep(2, 1);
+    net.run_until(60, |net| net.is_proven(1, last));
+    assert_eq!(spooled(&mut net, 1), 0);
 }
 
 // Covers: FLW-25

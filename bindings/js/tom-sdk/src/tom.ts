@@ -153,10 +153,27 @@ export class Tom {
     return this.#inbox.read(port, handler);
   }
 
-  /** Calls `listener` for each event. Returns a function that unsubscribes it. */
+  /**
+   * Calls `listener` for each event. Returns a function that unsubscribes it. With the program's own node, the ends of
+   * messages that no program has seen come as events too, and then count as seen.
+   */
   onEvent(listener: (event: api.Event) => void): () => void {
     expectFunction("listener", listener);
-    return this.#link.listen((notice) => "event" in notice && listener(notice.event));
+    // The outcomes of a `tom node` may be another program's.
+    const isOwnNode = !this.#backend.send;
+    if (isOwnNode) this.#tellOutcomes().catch(() => {});
+    return this.#link.listen((notice) => {
+      if (!("event" in notice)) return;
+      const { event } = notice;
+      listener(event);
+      const isExpiry = event.event === "message" && event.state === "expired";
+      if (isOwnNode && isExpiry) this.request({ do: "path", id: event.id }).catch(() => {});
+    });
+  }
+
+  async #tellOutcomes(): Promise<void> {
+    for (const { id, state } of await this.request({ do: "outcomes", seen: true }))
+      this.#hear({ event: { event: "message", id, state } });
   }
 
   /** Calls `listener` for each broadcast. Returns a function that unsubscribes it. */

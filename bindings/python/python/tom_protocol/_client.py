@@ -268,7 +268,10 @@ class Client(AsyncCalls):
         return held
 
     def events(self) -> AsyncIterator[Event]:
-        """Yields every event from now on. A reader that falls far behind gets the `Notice` `Missed`."""
+        """Yields every event from now on. A reader that falls far behind gets the `Notice` `Missed`.
+
+        With the program's own node, it begins with the unseen `outcomes` of the messages from before the start.
+        """
         next_event = self._started().events()
         return Stream(lambda: next_event(None))
 
@@ -466,6 +469,10 @@ class Client(AsyncCalls):
     async def outbox(self) -> list[Unsettled]:
         """The messages under way, oldest first."""
         return await self._started().outbox()
+
+    async def outcomes(self, *, seen: bool = False) -> list[api.Ended]:
+        """How the messages have ended whose outcome no program has seen. With `seen`, they are not listed again."""
+        return await self.call({"do": "outcomes", "seen": seen})
 
     async def recall(self, id: bytes) -> None:
         """Stops sending a message. If it has arrived, it stays with its recipient."""

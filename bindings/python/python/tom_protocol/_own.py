@@ -32,6 +32,8 @@ class OwnNode(Backend):
         status = await self.status()
         if status.store_damage:
             log.warning("the store %s", status.store_damage)
+        if expired := (await self.call({"do": "status"}))["unseen_expired"]:
+            log.warning("%d messages have expired without a proof; `outcomes()` lists them", expired)
         # A folder's settings may turn the store off.
         self._has_store = status.store != "off"
 

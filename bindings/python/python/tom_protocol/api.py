@@ -70,6 +70,7 @@ Code: TypeAlias = Literal[
     "awaits_relay",
     "retired",
     "blocked",
+    "recalled",
 ]
 
 class AcceptRequest(TypedDict):
@@ -161,7 +162,7 @@ class BlockRequest(TypedDict):
     do: Literal["block"]
 
 class _Done(TypedDict):
-    ok: bool  # True, except in the reply to a `dial` that has made no link.
+    ok: bool  # True, except in the reply to a `dial` that has made no link, or to a `deposit` that has left something undone.
 
 class Done(_Done, TypedDict, total=False):
     """The reply to a request that was carried out and has no other result."""
@@ -311,8 +312,9 @@ class DeclineInvitationRequest(TypedDict):
 DeclineInvitationAnswer: TypeAlias = Done
 
 class DepositRequest(TypedDict):
-    """Gives the unproven messages to holders now, before the node stops or sleeps. The reply comes within 2 s, or later
-    over a slow carrier, and is `ok` if each is proven or has a holder."""
+    """Gives the unproven messages and the recalls to holders now, before the node stops or sleeps. The reply comes
+    within 2 s, or later over a slow carrier, and is `ok` if each message is proven or has a holder, and the holders
+    have confirmed each recall."""
     do: Literal["deposit"]
 
 DepositAnswer: TypeAlias = Done
@@ -571,8 +573,27 @@ class Unsettled(TypedDict):
 
 OutboxAnswer: TypeAlias = list[Unsettled]
 
+class _OutcomesRequest(TypedDict):
+    do: Literal["outcomes"]
+
+class OutcomesRequest(_OutcomesRequest, TypedDict, total=False):
+    """Lists how the messages have ended whose outcome no program has seen, also in earlier runs: the proven ones and
+    then the others, each oldest first."""
+    seen: bool  # Whether those that it lists count as seen, and are not listed again. The request `path` does that for one.
+
+class Ended(TypedDict):
+    """How an outgoing message has ended."""
+    ago_s: int  # The seconds since the node has found that the message has ended.
+    code: Code | None  # Why there is no proof: `expired`, `recalled`, `retired` or `too_large`. Null for a proven message.
+    id: Id  # The message's id.
+    state: State  # `delivered`, `read` or `expired`.
+    to: Address  # The recipient's address.
+
+OutcomesAnswer: TypeAlias = list[Ended]
+
 class PathRequest(TypedDict):
-    """Returns the attempts to deliver a message, or null if the node has forgotten the message."""
+    """Returns the attempts to deliver a message, or null if the node has forgotten the message. If it has ended, its
+    outcome counts as seen."""
     do: Literal["path"]
     id: Id  # The id of an outgoing message.
 
@@ -1004,7 +1025,7 @@ class Counters(TypedDict):
     bytes_out: int  # The bytes that were sent over links.
     delivered: int  # The outgoing messages that were proven delivered.
     duplicates: int  # The copies of incoming messages that had arrived before.
-    expired: int  # The outgoing messages that expired without a proof.
+    expired: int  # The outgoing messages that expired without a proof, with those of earlier runs that no program had seen.
     forwarded: int  # The envelopes that the node has forwarded for others.
     late: int  # The outgoing messages that were proven after they had expired.
     received: int  # The incoming messages that were handed to the application.
@@ -1132,6 +1153,7 @@ class _Status(TypedDict):
     links: list[LinkStatus]  # The node's live links, except those over a radio.
     name: str | None  # The name that the node claims in the open network.
     network: Network  # The node's place in the open network. Outside that network, all figures are zero.
+    outcomes_dropped: int  # How many outcomes were dropped before a program saw them, because the node keeps only so many.
     queues: Queues | None  # The messages that wait in the store because the tables are full. Null if the node stores no messages.
     role: Role  # The work that the open network has recently given the node.
     score: Score  # How much work the node has done for others, and they for it.
@@ -1139,6 +1161,7 @@ class _Status(TypedDict):
     slowed_by: list[Address]  # The recipients that say that they are taking this node's messages slowly, at most 64.
     tables: list[Table]  # How full each of the node's tables is.
     twin: Address | None  # The neighbour that reported a second node with this identity.
+    unseen_expired: int  # How many messages have ended without a proof or a recall, and without a program seeing that. `outcomes` lists them.
     uptime_s: int  # The seconds since the node started.
     vital_signs: VitalSigns  # The health of the open network.
 
@@ -1518,6 +1541,7 @@ Request: TypeAlias = (
     | OffersRequest
     | OpenPortRequest
     | OutboxRequest
+    | OutcomesRequest
     | PathRequest
     | PeersRequest
     | PeopleRequest

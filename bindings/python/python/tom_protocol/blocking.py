@@ -222,6 +222,7 @@ class Client(BlockingCalls):
     receive = _blocking(AsyncClient.receive)
     mark_read = _blocking(AsyncClient.mark_read)
     outbox = _blocking(AsyncClient.outbox)
+    outcomes = _blocking(AsyncClient.outcomes)
     recall = _blocking(AsyncClient.recall)
     invite = _blocking(AsyncClient.invite)
     invites = _blocking(AsyncClient.invites)

@@ -64,7 +64,7 @@ fn a_program_that_leaks_connections_loses_its_own() {
         })
         .collect();
     assert_eq!(leaked[0].next(), None);
-    assert_eq!(quiet.ask(json!({ "do": "version" }))["api"], 6);
+    assert_eq!(quiet.ask(json!({ "do": "version" }))["api"], 7);
     assert!(open_files(&node) < 1_100);
 }
 

@@ -6,6 +6,7 @@ mod generated;
 mod in_flight;
 mod multiplex;
 mod old_node;
+mod outcomes;
 mod people;
 mod queues;
 mod receiving;
@@ -177,7 +178,7 @@ fn a_line_over_256_kib_closes_the_connection_before_it_ends() {
     let longest = request.to_owned() + &" ".repeat((256 << 10) - request.len());
     for mut api in [Api::unix(&dir), Api::tcp(&dir)] {
         api.write(format!("{longest}\n"));
-        assert_eq!(api.next().unwrap()["api"], 6);
+        assert_eq!(api.next().unwrap()["api"], 7);
         api.write(format!("{longest} "));
         assert_eq!(api.next(), None);
     }

@@ -289,6 +289,7 @@ fn every_request_and_its_answers_match_the_schema() {
             .is_null()
     );
     api.ask(json!({ "do": "recall", "id": id }));
+    assert!(api.ask(json!({ "do": "outcomes", "seen": true }))[0].is_object());
     api.ask(json!({ "do": "encryption", "address": SOMEBODY }));
     api.ask(json!({ "do": "prepare", "address": SOMEBODY }));
     api.ask(json!({ "do": "deposit" }));

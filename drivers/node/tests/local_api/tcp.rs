@@ -83,12 +83,12 @@ fn silent_connections_make_room_for_the_next() {
     let _node = start(&dir, &[]);
     let mut earlier = Api::tcp(&dir);
     let [mut oldest, mut next, _silent @ ..] = [&dir; 32].map(Api::unauthenticated);
-    assert_eq!(Api::unix(&dir).ask(json!({ "do": "version" }))["api"], 6);
+    assert_eq!(Api::unix(&dir).ask(json!({ "do": "version" }))["api"], 7);
     Api::tcp(&dir);
     // Had the newcomer waited for a time limit, both would be closed.
     assert!(next.ask(auth(&dir))["node_token"].is_string());
     assert_eq!(oldest.next(), None);
-    assert_eq!(earlier.ask(json!({ "do": "version" }))["api"], 6);
+    assert_eq!(earlier.ask(json!({ "do": "version" }))["api"], 7);
 }
 
 #[test]

@@ -115,6 +115,7 @@ const MAKERS: [Maker; Request::NAMES.len()] = [
     |a| r::Submit::new(a.peer, a.bytes).life_s(a.life_s).require_hybrid(a.coin).into(),
     |a| r::Read::new(a.peer, a.received.into()).into(),
     |_| r::Outbox::new().into(),
+    |a| r::Outcomes::new().seen(a.coin).into(),
     |a| r::Recall::new(a.sent).into(),
     |a| r::Path::new(a.sent).into(),
     |a| r::Encryption::new(a.peer).into(),

@@ -122,8 +122,9 @@ impl Batch {
         &mut self,
         is_stored: impl Fn(&Key) -> bool,
     ) -> Option<Changes> {
-        let may_depend =
-            |key: StoreKey| key.is_above() && !key.is_decision() && key != StoreKey::BARRIER;
+        let may_depend = |key: StoreKey| {
+            key.is_above() && !key.is_decision() && !key.is_outcome() && key != StoreKey::BARRIER
+        };
         let is_new = |key: &Key, change: &Change| {
             let [_, id @ ..] = key;
             Mail::is_written_by_program(key, change) && !Mail::Own.keys(id).iter().any(&is_stored)

@@ -125,8 +125,8 @@ impl File {
         self.settle()?;
         self.check_place()?;
         let cipher = add_key(&self.path, &mut self.keys)?;
-        let is_alive = |kept: &Kept| kept.end_secs() >= now.as_secs();
-        self.log.renew(&self.path, &self.owner, cipher, is_alive)?;
+        let left = |key, kept: Kept| kept.left_at(key, now);
+        self.log.renew(&self.path, &self.owner, cipher, left)?;
         self.settled = false;
         self.settle()
     }

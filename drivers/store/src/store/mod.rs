@@ -327,10 +327,10 @@ impl Store {
     }
 }
 
-/// The records that have not expired, in the order in which they are restored.
+/// What is left of the records, in the order in which they are restored.
 fn in_order(all: decisions::Records, now: UnixTime) -> Vec<(Key, Kept)> {
-    let ended = |kept: &Kept| kept.end.is_some_and(|end| end < now);
-    let mut all: Vec<(Key, Kept)> = all.into_iter().filter(|(_, kept)| !ended(kept)).collect();
+    let left = |(key, kept): (Key, Kept)| Some((key, kept.left_at(key, now)?));
+    let mut all: Vec<(Key, Kept)> = all.into_iter().filter_map(left).collect();
     // Decisions stay in the order of their keys, since they may come from another file.
     let place = |key: &Key, kept: &Kept| (!decisions::is_decision(key)).then_some(kept.place);
     all.sort_by_key(|(key, kept)| (key[0], place(key, kept)));

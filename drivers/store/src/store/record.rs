@@ -1,6 +1,7 @@
 //! A record, and the bytes of a change to one.
 
 use tom_core::time::UnixTime;
+use tom_engine::StoreKey;
 
 /// A record's key: opaque here.
 pub(super) type Key = [u8; 17];
@@ -44,6 +45,18 @@ impl Kept {
     /// When it expires, in seconds since 1970.
     pub(super) fn end_secs(&self) -> u64 {
         self.end.map_or(u64::MAX, UnixTime::as_secs)
+    }
+
+    /// What is left of it at this time. An expired message leaves its outcome. Spec DRV-52.
+    pub(super) fn left_at(self, key: Key, now: UnixTime) -> Option<Self> {
+        if self.end_secs() >= now.as_secs() {
+            return Some(self);
+        }
+        Some(Self {
+            bytes: StoreKey(key).remains(&self.bytes)?,
+            end: None,
+            ..self
+        })
     }
 
     /// The bytes that [`write_change`] takes for it.

@@ -110,6 +110,7 @@ impl Builder {
             commands,
             inbox: pump.inbox.clone(),
             events: pump.events.downgrade(),
+            streams: pump.outcomes.streams(),
             broadcasts: pump.broadcasts.downgrade(),
             shortcut: pump.spawn(Intake {
                 events,

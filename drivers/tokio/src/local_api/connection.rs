@@ -1,5 +1,6 @@
 //! A client's connection: lines of bounded length in, JSON out.
 
+use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::io;
 use std::pin::Pin;
@@ -11,6 +12,8 @@ use futures_util::stream::Peekable;
 use serde::Serialize;
 use tokio::io::{AsyncWrite, AsyncWriteExt, Interest};
 use tokio_util::codec::{FramedRead, LinesCodec, LinesCodecError};
+
+use crate::Sending;
 
 /// The node's end of a connection to the Unix socket, or over TCP.
 #[cfg(unix)]
@@ -31,6 +34,10 @@ pub(super) struct Connection {
     lines: Peekable<FramedRead<Stream, LinesCodec>>,
     /// Answers that are not written yet. JSON comes in tiny pieces, and unlike `BytesMut` a vector takes them inline.
     queued: Vec<u8>,
+    /// How many bytes have left.
+    written: u64,
+    /// The sends whose last answers are queued, each with the count of bytes at which its answer has left.
+    answered: VecDeque<(u64, Sending)>,
 }
 
 impl Connection {
@@ -39,6 +46,8 @@ impl Connection {
         Self {
             lines,
             queued: Vec::new(),
+            written: 0,
+            answered: VecDeque::new(),
         }
     }
 
@@ -107,6 +116,12 @@ impl Connection {
         Ok(())
     }
 
+    /// Keeps a send until the queued answers have left. Only then does the node take its outcome for seen.
+    pub(super) fn keep_until_written(&mut self, sending: Sending) {
+        let end = self.written + self.queued.len() as u64;
+        self.answered.push_back((end, sending));
+    }
+
     pub(super) fn queue_error(&mut self, tag: Option<u64>, error: anyhow::Error) -> io::Result<()> {
         let mut answer = super::Failure::of(&error).to_json();
         if let Some(tag) = tag {
@@ -167,6 +182,9 @@ impl Connection {
                 return Poll::Ready(Err(io::ErrorKind::WriteZero.into()));
             }
             self.queued.drain(..written);
+            self.written += written as u64;
+            let has_left = |(end, _): &mut (u64, Sending)| *end <= self.written;
+            while self.answered.pop_front_if(has_left).is_some() {}
         }
         // An idle connection keeps no large buffer.
         if self.queued.capacity() >= 4 * BATCH {

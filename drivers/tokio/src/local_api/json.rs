@@ -128,6 +128,8 @@ fn hop(hop: crate::Relay) -> tom_engine::api::reply::Relay {
 
 /// A message's progress, with its wait if the radio's duty cycle holds it back.
 pub async fn delivery(client: &Client, sending: &Sending) -> answers::Delivery {
+    // First, so that the answer has any end that counts as told.
+    sending.progress.relay();
     let now = sending.now();
     let protection = sending.protection();
     let wait = client.radio_wait(sending.id()).await.ok().flatten();

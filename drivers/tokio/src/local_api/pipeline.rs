@@ -132,7 +132,7 @@ impl Pipeline<'_> {
     }
 
     async fn answer(&mut self, tag: u64, step: Step) -> std::io::Result<()> {
-        let mut answer = match step {
+        let (mut answer, ended) = match step {
             Step::Accepted { result, size, wait } => {
                 self.unaccepted -= size;
                 let mut sending = match result {
@@ -144,11 +144,15 @@ impl Pipeline<'_> {
                     let _read_when_it_is_answered = sending.wait(wait).await;
                     (tag, Step::Ended(sending))
                 }));
-                answer
+                (answer, None)
             }
-            Step::Ended(sending) => delivery(self.client, &sending).await,
+            Step::Ended(sending) => (delivery(self.client, &sending).await, Some(sending)),
         };
         answer.tag = Some(tag);
-        self.connection.queue(&answer)
+        self.connection.queue(&answer)?;
+        if let Some(sending) = ended {
+            self.connection.keep_until_written(sending);
+        }
+        Ok(())
     }
 }

@@ -28,6 +28,8 @@ answers! {
         counters: Counters,
         drops: Vec<DropCount>,
         queues: Option<Queues>,
+        unseen_expired: u32,
+        outcomes_dropped: u64,
         rendezvous: Option<Rendezvous>,
         carrier_stats: Option<Vec<CarrierStats>>,
         gateway: Option<Gateway>,

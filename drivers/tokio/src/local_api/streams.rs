@@ -165,7 +165,7 @@ fn taken_places(
 }
 
 pub(super) async fn events(client: &Client, connection: &mut Connection) -> anyhow::Result<()> {
-    let mut events = client.api_events();
+    let mut events = client.relayed_events();
     connection.put(&json!({ "listening": true })).await?;
     loop {
         let event = tokio::select! {

@@ -13,7 +13,6 @@ use tom_quinn::{LinkId, SendOutcome};
 use super::{Command, Pump};
 use crate::event::Broadcast;
 use crate::flavour::ROUTER;
-use crate::progress::Reporter;
 use crate::sending::is_settled;
 use crate::{Address, Message, Peer, TcpFallback, bootstrap};
 
@@ -67,6 +66,7 @@ impl Pump {
                 may_linger,
                 ..
             } => self.write_record(key, version, expires, &bytes, may_linger),
+            Output::Forget(key) if self.outcomes.defers_removal(key) => {}
             Output::Forget(key) => self.store.iter().for_each(|store| store.remove(key)),
             Output::Load(key) => self.store.iter().for_each(|store| store.load(key)),
             Output::Contacts(text) => self.bootstrap.save_contacts(Some(text)),
@@ -240,13 +240,7 @@ impl Pump {
     pub(super) fn notify(&mut self, event: Event) {
         match &event {
             Event::Message { id, state, .. } if is_settled(state.0) => {
-                if let Some(watched) = self.watched.remove(id).filter(Reporter::is_watched) {
-                    let path = self.engine.core().message_path(*id);
-                    watched.report(|progress| {
-                        progress.state = state.0;
-                        progress.protection = path.and_then(|path| path.protection);
-                    });
-                }
+                self.on_settled(*id, state.0)
             }
             Event::Message { id, state, .. } => {
                 if let Some(watched) = self.watched.get(id) {

@@ -11,6 +11,7 @@
 //! | `feed.rs` | the transports' events become inputs |
 //! | `command.rs` | the application's commands become inputs |
 //! | `drain.rs` | outputs become sends, dials and deliveries |
+//! | `outcomes.rs` | which ends of messages have reached a program |
 //! | `receipts.rs` | receipts share the packet that follows them |
 //! | `records.rs` | records go to the store and come back |
 //! | `addresses.rs`, `network.rs` | this machine's addresses, and when they change |
@@ -28,6 +29,7 @@ mod feed;
 #[cfg(feature = "names")]
 mod names;
 mod network;
+mod outcomes;
 mod receipts;
 mod records;
 mod schedule;
@@ -56,6 +58,7 @@ use crate::store::Store;
 use carriers::Carriers;
 use command::Caller;
 use network::Network;
+use outcomes::Outcomes;
 use receipts::Receipts;
 pub(crate) use unsynced::Durable;
 use unsynced::{Callback, Unsynced};
@@ -104,6 +107,7 @@ pub(crate) struct Pump {
     clock_ahead: i64,
     senders: LargeMap<RequestId, command::Sender>,
     watched: LargeMap<MessageId, Reporter>,
+    pub(crate) outcomes: Outcomes,
     last_message: Option<MessageId>,
     /// Whether the message before it had ended when the last one came.
     last_message_was_alone: bool,
@@ -166,6 +170,7 @@ impl Pump {
             clock_ahead: 0,
             senders: LargeMap::new(),
             watched: LargeMap::new(),
+            outcomes: Outcomes::default(),
             last_message: None,
             last_message_was_alone: false,
             shutdown: None,
@@ -178,6 +183,7 @@ impl Pump {
 
     async fn stop(mut self) {
         self.send_due_receipts(self.now.plus(receipts::DELAY));
+        self.keep_untold();
         self.run_synced();
         self.flush(&mut Vec::new());
         self.engine.announce_stop(self.now);
@@ -232,7 +238,13 @@ impl Pump {
 
     fn time_to_deadline(&self) -> Duration {
         let air = self.air.as_ref().and_then(air::Air::deadline);
-        let deadlines = [self.engine.deadline(), air, self.receipts.deadline()];
+        let untold = self.outcomes.deadline(self.now);
+        let deadlines = [
+            self.engine.deadline(),
+            air,
+            self.receipts.deadline(),
+            untold,
+        ];
         match deadlines.into_iter().flatten().min() {
             // At least a millisecond, so that a deadline that does not move cannot spin.
             Some(at) => Duration::from_millis(at.since(self.now).as_millis().max(1)),

@@ -45,6 +45,7 @@ impl Pump {
         }
         self.drain();
         self.engine.clock(self.now, tom_host::clock::unix_ms());
+        self.log_outcomes();
     }
 
     /// Sets the store's clock to the engine's time. Spec DRV-31.

@@ -40,6 +40,7 @@ impl Pump {
     pub(super) fn finish_round(&mut self, events: &mut Vec<tom_quinn::Event>) {
         // 4. The outputs, and then the receipts that none of them has taken along.
         self.tick_if_due();
+        self.follow_untold(self.now);
         self.drain();
         self.send_due_receipts(self.now);
 
@@ -64,6 +65,7 @@ impl Pump {
         self.receipts.sweep(|link| self.engine.link(link).is_some());
         self.follow_network();
         self.log_full_queues();
+        self.log_outcomes();
         #[cfg(feature = "names")]
         if let Some(names) = &mut self.names {
             names.follow(&mut self.engine);

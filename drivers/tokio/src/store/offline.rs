@@ -15,18 +15,21 @@ use crate::error::Error;
 use crate::media::Engine;
 use crate::status::Waiting;
 
+const fn is_mail(key: StoreKey) -> bool {
+    key.0[0] == RecordKind::Outbox.code() || key.is_spooled()
+}
+
 pub(crate) fn outbox(
     path: &Path,
     identity: Identity,
     capacities: Capacities,
 ) -> Result<Vec<Waiting>, Error> {
-    let is_mail = |key: StoreKey| key.0[0] == RecordKind::Outbox.code() || key.is_spooled();
     let records = Snapshot::of_store(path, identity.address())?;
     let mut engine = restore(records, identity, capacities, is_mail)?;
     Ok(Waiting::all(&mut engine))
 }
 
-/// Answers a request about decisions or transfers.
+/// Answers a request about decisions, transfers or outcomes.
 pub(crate) fn answer(
     path: &Path,
     identity: Identity,
@@ -34,7 +37,12 @@ pub(crate) fn answer(
     request: Request,
 ) -> Result<Reply, Error> {
     let records = Snapshot::of_store(path, identity.address())?;
-    let mut engine = restore(records, identity, capacities, StoreKey::is_above)?;
+    let is_needed = if matches!(request, Request::Outcomes(_)) {
+        |key: StoreKey| is_mail(key) || key.is_outcome()
+    } else {
+        StoreKey::is_above
+    };
+    let mut engine = restore(records, identity, capacities, is_needed)?;
     ask(&mut engine, request)
 }
 

@@ -105,6 +105,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
         store.state.hurried_at = Some(cx.now);
         store.state.deposit_at = Some(cx.now);
         store.view().hurry_mail_of_guests(cx);
+        store.view().hurry_recalls(cx.now);
         Some(Ok(None))
     }
 

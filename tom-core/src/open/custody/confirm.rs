@@ -139,6 +139,12 @@ impl Holder {
 }
 
 impl Withdrawn {
+    /// Whether this node has recalled it, and another may still hold it.
+    fn is_open_recall(&self) -> bool {
+        let may_be_held = self.replicas != ReplicaSet::EMPTY || self.unconfirmed.count() > 0;
+        self.id.is_some() && self.stage != Stage::Replaced && may_be_held
+    }
+
     /// What a CHECK asks about it.
     fn questions(&self) -> impl Iterator<Item = Reference> + use<> {
         let reference = self.proof.reference;
@@ -168,6 +174,19 @@ impl Custody<'_> {
                 self.recall_turns.set(idx, now);
             }
         }
+    }
+
+    /// The node may soon stop. Spec CUS-19.
+    pub(super) fn hurry_recalls(&mut self, now: Instant) {
+        for (idx, withdrawn) in self.withdrawn.iter() {
+            if withdrawn.stage == Stage::Recalled && withdrawn.is_open_recall() {
+                self.recall_turns.set(idx, now);
+            }
+        }
+    }
+
+    pub(crate) fn has_open_recalls(&self) -> bool {
+        self.withdrawn.any(Withdrawn::is_open_recall)
     }
 
     pub(super) fn next_recall_turn(&self) -> Option<(Instant, Idx)> {

@@ -291,6 +291,32 @@ fn a_recall_reaches_the_gateways_copies() {
     }
 }
 
+// Covers: CUS-19
+#[test]
+fn a_guest_may_switch_off_once_it_has_deposited_a_recall() {
+    for (way, seed) in each_way() {
+        let mut town = Town::with_guest(way, seed);
+        town.prove(GUEST, FRIEND, 300);
+        town.0.stop(FRIEND);
+        town.0.run(60);
+        let id = Id::from(town.0.send(GUEST, FRIEND, b"oops"));
+        town.deposit(GUEST);
+        town.0.run(300);
+        town.0.ok(GUEST, request::Recall::new(id));
+        // The gateway's own replicas may take longer than one request waits.
+        let is_deposited = (0..15).any(|attempt| {
+            town.0.run(if attempt == 0 { 0 } else { 60 });
+            let asked = town.0.begin(GUEST, request::Deposit::new());
+            reply_of!(Done, town.0.finish(GUEST, asked)).ok
+        });
+        assert!(is_deposited, "{way:?}");
+        town.0.stop(GUEST);
+        town.start(FRIEND);
+        town.0.run(300);
+        assert!(town.0.host(FRIEND).received.is_empty(), "{way:?}");
+    }
+}
+
 #[test]
 fn a_guest_without_a_gateway_says_that_nobody_holds_its_mail() {
     let declines_mail = |town: &mut Town| {

@@ -25,7 +25,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use tom::flavour::ROUTER;
 
 use conversations::chat;
-use messages::{outbox, port};
+use messages::{outbox, outcomes, port};
 use own_node::{attach, backup, id, lock, service, status, stop};
 use people::{anchor, block, names, peers};
 use shared::output::say;
@@ -111,7 +111,11 @@ enum What {
     /// Show the running node's status
     Status,
     /// List the messages and files under way, with recipient, age and state
-    Outbox,
+    Outbox {
+        /// List instead how those have ended whose outcome nobody has seen. With a running node they then count as seen
+        #[arg(long)]
+        ended: bool,
+    },
     /// Let messages go classically again to a peer that has lost its post-quantum encryption
     Unpin {
         /// An address, or a name from `tom names`
@@ -282,7 +286,8 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Verify(args) => block_on(verify::run(&common, args)),
         What::Trace(args) => block_on(trace::run(&common, args)),
         What::Status => block_on(status::run(&common)),
-        What::Outbox => block_on(outbox::run(&common)),
+        What::Outbox { ended: false } => block_on(outbox::run(&common)),
+        What::Outbox { ended: true } => block_on(outcomes::run(&common)),
         What::Unpin { peer } => block_on(names::unpin(&common, &peer)),
         What::Recall { id } => block_on(outbox::recall(&common, id)),
         What::Peers(args) => block_on(peers::run(&common, &args)),

@@ -65,6 +65,7 @@ pub(in crate::play) const EFFECTS: [(&str, Option<Effect>); Request::NAMES.len()
         ("submit", judged(Settled, "its recipient has the message, after the earlier ones")),
         ("read", probed(MetInRun, "its sender sees the message as read", probes::READ, &[])),
         ("outbox", NONE),
+        ("outcomes", NONE),
         ("recall", judged(Settled, "no holder keeps the message, and it never arrives")),
         ("path", NONE),
         ("encryption", NONE),

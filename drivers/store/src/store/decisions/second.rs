@@ -144,7 +144,7 @@ impl SecondCopy {
         let Some(log) = self.log.as_mut().filter(is_due) else {
             return Ok(());
         };
-        log.renew(&self.path, &self.owner, cipher, |_| true)?;
+        log.renew(&self.path, &self.owner, cipher, |_, kept| Some(kept))?;
         disk::sync_dir(&self.path)?;
         self.mark_as_original()
     }

@@ -193,13 +193,13 @@ impl Log {
         Ok(new)
     }
 
-    /// The same with those of its own records that are kept and intact. After an error the file is unchanged.
+    /// The same with what is `left` of its own intact records. After an error the file is unchanged.
     pub(super) fn renew(
         &mut self,
         path: &Path,
         owner: &PublicKey,
         cipher: Cipher,
-        is_kept: impl Fn(&Kept) -> bool,
+        left: impl Fn(Key, Kept) -> Option<Kept>,
     ) -> io::Result<()> {
         // One that a killed process has left takes room.
         let _usually_absent = disk::remove(&aside(path));
@@ -208,13 +208,13 @@ impl Log {
             return Err(room::no_room());
         }
         let (was_damaged, lost) = (self.is_damaged, Cell::new(0));
-        let intact = self.records().filter(|record| match record {
-            Ok((_, kept)) => is_kept(kept),
-            Err(error) if is_damage(error) => {
+        let intact = self.records().filter_map(|record| match record {
+            Ok((key, kept)) => Some(Ok((key, left(key, kept)?))),
+            Err(error) if is_damage(&error) => {
                 lost.set(lost.get() + 1);
-                false
+                None
             }
-            Err(_) => true,
+            Err(error) => Some(Err(error)),
         });
         let is_damaged = || was_damaged || lost.get() > 0;
         let mark = || is_damaged().then(|| Ok((INCOMPLETE, Kept::lasting(Vec::new()))));

@@ -43,6 +43,7 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     };
     #[cfg(not(feature = "cli"))]
     let files = 0;
+    super::outcomes::note_expired(common, &people).await;
     if !common.json {
         let count = messages.len();
         let idle = if node.is_none() && count > 0 {

@@ -190,6 +190,9 @@ impl Summary {
                 _ => format!("{count} (the oldest: {why})"),
             });
         }
+        if status.unseen_expired > 0 {
+            parts.push(counted(status.unseen_expired as usize, "expired message"));
+        }
         if parts.is_empty() {
             return "nothing".into();
         }
@@ -227,12 +230,22 @@ impl Summary {
                 "leave this node running; `tom outbox` shows what it still sends, and why",
             ),
             (
+                status.unseen_expired > 0,
+                "see which of your messages have expired with `tom outbox --ended`",
+            ),
+            (
                 self.reach == Reach::OwnNetwork,
                 "to invite somebody in another network, use `tom invite --meet`",
             ),
         ];
         let due = others.iter().filter(|(is_due, _)| *is_due);
         steps.extend(due.map(|(_, step)| (*step).to_owned()));
+        if status.unseen_expired > 0 && status.outcomes_dropped > 0 {
+            let count = status.outcomes_dropped;
+            steps.push(format!(
+                "do that sooner: {count} outcomes were dropped unseen"
+            ));
+        }
         if steps.is_empty() {
             steps.push("nothing".into());
         }

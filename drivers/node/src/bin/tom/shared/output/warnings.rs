@@ -14,7 +14,8 @@ const NEARLY_FULL_PERCENT: u32 = 75;
 /// Takes the reply to `deposit`, if there was one.
 pub(crate) fn warn_of_unkept(deposit: Option<reply::Done>) {
     if deposit.is_some_and(|done| !done.ok) {
-        let text = "no other node holds some of your messages, so they cannot arrive while this one is off";
+        let text = "no other node holds some of your messages, so they cannot arrive while this one is off; \
+                    or a holder has not confirmed a recall, so that message still can";
         say::note(json!({ "unkept": true }), text);
     }
 }
