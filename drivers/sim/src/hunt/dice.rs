@@ -38,6 +38,11 @@ impl Dice {
         Self(Stream::new(seed, "hunt homes"))
     }
 
+    /// Likewise for the episode about stores and readers.
+    pub(super) fn for_inboxes(seed: u64) -> Self {
+        Self(Stream::new(seed, "hunt inboxes"))
+    }
+
     pub(super) fn for_twins(seed: u64) -> Self {
         Self(Stream::new(seed, "hunt twins"))
     }

@@ -93,7 +93,11 @@ impl Story {
             Trouble::OtherSettings => return self.other_settings(node),
             Trouble::AbsentReader => return self.absent_reader(node, lasts),
             Trouble::Suspend => Action::Suspend { node, lasts },
-            Trouble::FullDisk => Action::FullDisk { node, lasts },
+            Trouble::FullDisk => Action::FullDisk {
+                node,
+                room: 0,
+                lasts,
+            },
             Trouble::WrongClock => Action::WrongClock {
                 node,
                 by: self.dice.long_span(),

@@ -9,6 +9,7 @@ mod faults;
 mod features;
 mod guests;
 mod homes;
+mod inboxes;
 mod kinds;
 mod network;
 mod town;
@@ -81,9 +82,12 @@ pub(crate) fn draw(mut plan: Plan, seed: u64) -> Plan {
     let has_records = plan.engine.is_some_and(|it| it.records_of.is_some());
     let starts_small = !has_records && story.dice.one_in(if is_town { 5 } else { 10 });
     story.tell(starts_small);
+    let has_inbox_episode = story.strain_an_inbox(&plan, Dice::for_inboxes(seed));
+    story.end_in_calm();
     let cast = story.cast;
     story.finish(&mut plan);
-    if !is_town && plan.carriers.is_empty() {
+    // The deadlines over a slow carrier allow for no backlog.
+    if !is_town && !has_inbox_episode && plan.carriers.is_empty() {
         carriers::draw(&mut plan, cast, seed);
     }
     if plan.carriers.is_empty() && kinds_dice.one_in(GUEST_RARITY) {
@@ -178,7 +182,6 @@ impl Story {
             self.fill_small_tables();
             self.start_all_with(Settings::Usual);
         }
-        self.end_in_calm();
     }
 
     /// Everything has to work again between any two of the cast, and then all that was begun has to end.

@@ -138,6 +138,10 @@ fn draw_settings(plan: &mut Plan, dice: &mut Dice) {
     if profiles.iter().all(|it| it.durable) && options.hybrid && dice.one_in(8) {
         options.records_of = Some(dice.pick(Release::VARIANTS));
     }
-    let order = dice.pick(&[RestoreOrder::AsWritten, RestoreOrder::ByKey]);
+    let order = if dice.one_in(4) {
+        RestoreOrder::ByKey
+    } else {
+        RestoreOrder::AsWritten
+    };
     options.restores.get_or_insert(order);
 }

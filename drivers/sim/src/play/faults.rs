@@ -7,7 +7,7 @@ use super::{Done, Player, Task, machines};
 use crate::check::Invariant;
 use crate::play::scene::scene;
 use crate::scenario::{Action, Deed, Origin, Overlaps, Settings};
-use crate::sim::{Fault, Restore, Sim};
+use crate::sim::{Ailment, Fault, Restore, Sim};
 use crate::time::{Span, Time};
 
 /// The origin of all that the scenario has drawn. Its overlaps are resolved already.
@@ -15,6 +15,11 @@ pub(super) const SCHEDULE: Origin = 0;
 pub(super) const SESSIONS: Origin = 1;
 /// Each event that lasts has an origin from here on. That also names its partition, apart from those of the schedule.
 const FIRST_EVENT: Origin = 1 << 31;
+
+/// About so many writes and syncs take the real store through a commit with a decision.
+const CHANGES_OF_A_COMMIT: u64 = 6;
+/// The real store repeats a failed write at least so often.
+const STORE_RETRY: Span = Span::from_secs(5);
 
 /// Faults that may overlap.
 #[derive(Clone, Copy, Default)]
@@ -49,6 +54,8 @@ pub(super) struct OfNode {
     pub(super) relay_lost: Time,
     /// When its disk and its clock work again.
     pub(super) unsound_until: Time,
+    /// When its store has reported the last loss that the judges know of.
+    damaged_at: Option<Time>,
     pub(super) unpinned: Option<Time>,
 }
 
@@ -215,6 +222,28 @@ impl Player {
                 self.sim.stay_away(node, lasts);
                 Ok(())
             }
+            Action::ReadSlowly { node, each, lasts } => {
+                self.note_cause("read-slowly", Some(node));
+                self.sim.read_slowly(node, each, lasts);
+                Ok(())
+            }
+            Action::FailToRead { node, lasts } => {
+                self.note_cause("fail-to-read", Some(node));
+                self.sim.fail_to_read(node, lasts);
+                self.later(
+                    lasts,
+                    node,
+                    Task::Act(Action::Restart { node, moves: false }),
+                );
+                Ok(())
+            }
+            Action::FlipBit { node } => {
+                let draw = self.draw(u64::MAX);
+                self.sim.flip_bit(node, draw)?;
+                self.note_cause("flip-bit", Some(node));
+                Ok(())
+            }
+            Action::PowerCut { node } => self.cut_power(node),
             Action::Unplug { node, lasts } => {
                 self.ensure_runs(node)?;
                 self.note_cause("unplug", Some(node));
@@ -266,10 +295,16 @@ impl Player {
                 self.strike(kind, Some(node), Fault::Suspend(node, lasts))?;
                 self.mend_after(lasts, None);
             }
-            Action::FullDisk { node, lasts } => {
-                self.begin(kind, Some(node), Fault::FullDisk(node, true))?;
-                self.mend_after(lasts, Some(Fault::FullDisk(node, false)));
-                self.faults.note_unsound(self.sim.now(), node, lasts);
+            Action::FullDisk { node, room, lasts } => {
+                self.begin_ailment(kind, node, Ailment::Full(room.into()), lasts)?;
+            }
+            Action::FailingDisk { node, reads, lasts } => {
+                let after = self.draw(CHANGES_OF_A_COMMIT) as usize;
+                let ailment = Ailment::Broken {
+                    after,
+                    reads_fail: reads,
+                };
+                self.begin_ailment(kind, node, ailment, lasts)?;
             }
             Action::WrongClock {
                 node,
@@ -301,6 +336,53 @@ impl Player {
             _ => self.act_on_messages(action)?,
         }
         Ok(())
+    }
+
+    fn begin_ailment(
+        &mut self,
+        kind: &'static str,
+        node: u32,
+        ailment: Ailment,
+        lasts: Span,
+    ) -> Done {
+        // The first of two that overlap stays.
+        if !self.state(node).is_disk_full {
+            self.sim.choose_ailment(node, ailment);
+        }
+        self.begin(kind, Some(node), Fault::FullDisk(node, true))?;
+        self.mend_after(lasts, Some(Fault::FullDisk(node, false)));
+        let has_real_store = self.sim.host(node).machine.has_real_store();
+        let retry = if has_real_store {
+            STORE_RETRY
+        } else {
+            Span::ZERO
+        };
+        self.faults
+            .note_unsound(self.sim.now(), node, Span(lasts.0.saturating_add(retry.0)));
+        Ok(())
+    }
+
+    fn cut_power(&mut self, node: u32) -> Done {
+        if self.state(node).is_up {
+            let after = self.draw(CHANGES_OF_A_COMMIT) as usize;
+            self.sim.interrupt_commit(node, after);
+            self.stop(node, false)?;
+        }
+        self.sim.cut_power(node);
+        self.note_cause("power-cut", Some(node));
+        Ok(())
+    }
+
+    /// Tells the judges that keep their own books of a loss that a node's store has reported.
+    pub(super) fn note_damage(&mut self, node: u32) {
+        let damaged_at = self.sim.host(node).disk.damaged_at;
+        if self.faults.of(node).damaged_at != damaged_at {
+            self.faults.of_mut(node).damaged_at = damaged_at;
+            self.faults.note_change(self.sim.now(), node);
+            self.pins.forget_all(node);
+            self.publishers.restore(node, None);
+            self.group.note_rolled_back(self.sim.now(), node);
+        }
     }
 
     /// Plays what the scenario's churn, faults, adversaries and traffic have drawn.
@@ -391,6 +473,7 @@ impl Player {
     /// A node's applications start with it.
     pub(super) fn start(&mut self, node: u32) -> Done {
         self.sim.inject(Fault::Start(node))?;
+        self.note_damage(node);
         self.faults
             .runs
             .begin(self.sim.now(), node, &self.sim.host(node).machine);
@@ -407,8 +490,9 @@ impl Player {
     pub(super) fn stop(&mut self, node: u32, is_clean: bool) -> Done {
         self.note_departure(node);
         let disk = &self.sim.host(node).disk;
+        let loses_writes = !is_clean || disk.is_in_trouble();
         let ending = Ending {
-            has_lost_writes: !disk.is_idle() && (!is_clean || disk.fails),
+            has_lost_writes: !disk.is_idle() && loses_writes,
             was_crowded: self.is_hunt() && self.sim.is_crowded(node),
         };
         if is_clean {
@@ -418,7 +502,6 @@ impl Player {
         }
         self.faults.runs.end(self.sim.now(), node, ending);
         let host = self.sim.host(node);
-        let loses_writes = !is_clean || host.disk.fails;
         if !host.machine.setup.config.stores_decisions {
             self.doors.wipe(self.sim.now(), node);
         } else if !host.machine.setup.settings.durable {

@@ -3,6 +3,7 @@
 use super::contacts::Contacts;
 use super::effects::Effects;
 use super::order::Order;
+use super::reading::Reading;
 use super::recovery::{
     Custody, Deadlines, Deliveries, Lasting, Promise, Recalls, Rendezvous, Rest, Subject,
     audit_requests, audit_revocations, audit_ring,
@@ -19,6 +20,7 @@ pub(super) struct Judges {
     pub(super) deliveries: Deliveries,
     pub(super) custody: Custody,
     pub(super) order: Order,
+    pub(super) reading: Reading,
     pub(super) contacts: Contacts,
     pub(super) refusals: Refusals,
     pub(super) recalls: Recalls,
@@ -66,8 +68,12 @@ impl Player {
     }
 
     pub(super) fn audit(&mut self) {
+        for node in 0..self.sim.node_count() {
+            self.note_damage(node);
+        }
         let (judges, scene) = (&mut self.judges, scene!(self));
         judges.deliveries.audit(scene);
+        judges.reading.audit(scene);
         judges.custody.audit(scene);
         judges.contacts.audit(scene);
         judges.recalls.audit(scene);

@@ -41,6 +41,8 @@ pub(super) struct Doors {
     floods: BTreeSet<u32>,
     /// By sender and recipient, when the messages so far would be through at a steady pace.
     paces: BTreeMap<(u32, u32), Time>,
+    /// The messages whose senders have chosen their life.
+    pub(super) short_lived: BTreeSet<u32>,
     /// The messages that their senders have recalled.
     pub(super) recalled: BTreeSet<u32>,
 }
@@ -153,6 +155,7 @@ impl Player {
                 self.pins.protect(scene!(self), number, from, to);
                 let id = self.sim.send_on(from, port, message)?;
                 self.notes.entry(from).or_default().sent = id.reference().0;
+                self.doors.short_lived.extend(lifetime.map(|_| number));
                 self.note_sent(number, (from, to), port);
             }
             Action::OpenPort { node, port, only } => {
@@ -194,6 +197,7 @@ impl Player {
             if let Some(promise) = self.expect(Subject::Message(number), from, to) {
                 self.judges.deliveries.watch(number, port, promise);
                 self.judges.custody.watch(number);
+                self.judges.reading.watch(number);
             }
         } else if self.doors.blocks(to, from) {
             scene!(self).count_effect("block");

@@ -84,6 +84,12 @@ impl Runs {
         self.wrong_clocks.get(&node).into_iter().flatten()
     }
 
+    /// When a node's clock was first wrong, or [`Time::NEVER`].
+    pub(super) fn first_wrong_clock(&self, node: u32) -> Time {
+        let starts = self.wrong_clocks_of(node).map(|wrong| wrong.start);
+        starts.min().unwrap_or(Time::NEVER)
+    }
+
     /// Whether what a node has signed or sent at that time has a wrong date. Nothing is promised for it. Spec: recovery.
     pub(super) fn is_misdated(&self, node: u32, at: Time) -> bool {
         let mut periods = self.wrong_clocks_of(node);

@@ -238,6 +238,10 @@ impl Player {
             Event::Message(message) => {
                 check_admission(scene!(self), node, &message);
                 self.judges.order.check(scene!(self), node, &message);
+                self.judges
+                    .reading
+                    .note_handed_over(self.sim.now(), node, message.id);
+                super::lives::check(scene!(self), node, &message);
                 self.pins.check(scene!(self), &message);
             }
             Event::Reply(id, result) => {

@@ -349,11 +349,14 @@ pub enum Action {
         /// How long that lasts.
         lasts: Span,
     },
-    /// A node's disk takes no writes.
+    /// A node's disk is full.
     #[non_exhaustive]
     FullDisk {
         /// The node.
         node: u32,
+        /// The bytes that the real store still finds free when it begins.
+        #[serde(default, with = "values::bytes")]
+        room: u32,
         /// How long that lasts.
         lasts: Span,
     },
@@ -487,6 +490,47 @@ pub enum Action {
     MeetFriends {
         /// The period over which the meetings are spread.
         over: Span,
+    },
+    /// A node's disk soon fails all writes and syncs.
+    #[non_exhaustive]
+    FailingDisk {
+        /// The node.
+        node: u32,
+        /// Whether the real store's reads fail too.
+        #[serde(default)]
+        reads: bool,
+        /// How long that lasts.
+        lasts: Span,
+    },
+    /// A bit that the seed chooses flips in the file of a running node's real store.
+    #[non_exhaustive]
+    FlipBit {
+        /// The node.
+        node: u32,
+    },
+    /// A node crashes with its machine. The real store's commit is torn, and the next start is in another boot.
+    #[non_exhaustive]
+    PowerCut {
+        /// The node.
+        node: u32,
+    },
+    /// A node's application takes its messages one after the other, and slowly.
+    #[non_exhaustive]
+    ReadSlowly {
+        /// The node.
+        node: u32,
+        /// How long it takes for one.
+        each: Span,
+        /// How long that lasts.
+        lasts: Span,
+    },
+    /// A node's application fails on a third of its messages, and does not confirm them. Then the node restarts.
+    #[non_exhaustive]
+    FailToRead {
+        /// The node.
+        node: u32,
+        /// How long that lasts.
+        lasts: Span,
     },
 }
 

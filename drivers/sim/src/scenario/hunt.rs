@@ -11,7 +11,7 @@ use super::{Change, Plan, Play};
 pub(crate) const HUNT_NODES: RangeInclusive<u32> = 4..=200;
 
 /// What a run counts as having struck, and what a known failure can name as its cause.
-pub(crate) const FAULTS: [&str; 24] = [
+pub(crate) const FAULTS: [&str; 29] = [
     "stop",
     "crash",
     "move",
@@ -24,6 +24,9 @@ pub(crate) const FAULTS: [&str; 24] = [
     "upgrade",
     "old-records",
     "full-disk",
+    "failing-disk",
+    "flip-bit",
+    "power-cut",
     "wrong-clock",
     "partition",
     "cut",
@@ -35,6 +38,8 @@ pub(crate) const FAULTS: [&str; 24] = [
     "unpin",
     "start-with",
     "stay-away",
+    "read-slowly",
+    "fail-to-read",
     "unplug",
 ];
 

@@ -91,7 +91,7 @@ pub struct EngineOptions {
     pub(crate) records_of: Option<crate::sim::Release>,
     /// The board of the rendezvous, and who uses it.
     pub(crate) board: Option<crate::sim::BoardOptions>,
-    /// The order in which nodes restore their records. Programs always do so by key.
+    /// The order in which nodes restore their records. As written, they have the real store. Programs always do so by key.
     pub(crate) restores: Option<crate::sim::RestoreOrder>,
 }
 

@@ -8,19 +8,17 @@ use tom_core::api::RecordKind;
 use tom_core::crypto::memo;
 use tom_core::identity::SoftKeys;
 use tom_core::time::Instant;
-use tom_engine::{Engine, Message, Output, StoreKey};
+use tom_engine::{Engine, Output, StoreKey};
 
-use super::disk::{Answer, Operation, Record, WRITE_TIME};
+use super::disk::{Answer, Clocks, Operation, Record, WRITE_TIME};
 use super::effect::Effect;
 use super::jobs::Job;
 use super::network::Packet;
 use super::{Due, Error, Host, World, copies};
 use crate::check::Invariant;
-use crate::draw::{Purpose, draw, happens, mix};
 use crate::engine::Key;
 use crate::engine::hash::digest;
 use crate::net::clock::true_wall_ms;
-use crate::net::sample::sample;
 use crate::time::{Span, Time};
 
 /// Spec DRV-26.
@@ -87,12 +85,24 @@ impl<'a> Driver<'a> {
         self.effects.push(Effect::Hash(key, kind, digest(bytes)));
     }
 
+    pub(super) fn clocks(&self) -> Clocks {
+        self.host.clocks(self.now, self.world.later_ms)
+    }
+
+    /// Wakes the real store when it next has something to do.
+    pub(super) fn plan_disk_work(&mut self) {
+        let clocks = self.clocks();
+        if let Some(at) = self.host.disk.plan_work(clocks) {
+            self.schedule(at, Due::Disk(self.host.node));
+        }
+    }
+
     fn schedule(&mut self, at: Time, due: Due) {
         let key = self.host.next_key(at);
         self.effects.push(Effect::Schedule(key, due));
     }
 
-    fn later(&mut self, wait: Span, job: Job) {
+    pub(super) fn later(&mut self, wait: Span, job: Job) {
         self.effects.push(Effect::Later(wait, Box::new(job)));
     }
 
@@ -150,6 +160,16 @@ impl<'a> Driver<'a> {
         self.effects.push(Effect::ClockError(error));
         let unix_ms = unix_ms.saturating_add(self.world.later_ms);
         let _is_told_when_it_runs = self.call(|engine, now| engine.clock(now, unix_ms));
+        let clocks = self.clocks();
+        if let Some(engine) = self
+            .host
+            .engine
+            .as_ref()
+            .filter(|_| self.host.runs(self.now))
+        {
+            self.host.disk.follow_clock(clocks, engine);
+            self.plan_disk_work();
+        }
     }
 
     /// Carries out the oldest operation if it is due by then, and returns its key.
@@ -163,19 +183,34 @@ impl<'a> Driver<'a> {
                 let _only_refused_while_restoring = engine.stored(now, key, version, true);
             }
             Answer::Loaded(bytes) => engine.loaded(now, key, bytes.as_deref()),
-            Answer::Nothing => {}
+            Answer::Fails(fails) => engine.set_store_fails(fails),
+            Answer::Wrong(_) | Answer::Nothing => {}
         });
         Some(key)
     }
 
     /// Like [`Self::finish_disk_operation`], without telling the engine.
     pub(super) fn write(&mut self, by: Time) -> Option<(StoreKey, Answer)> {
-        let (key, answer) = self.host.disk.finish_one(by)?;
-        let StoreKey([kind, id @ ..]) = key;
-        if kind == RecordKind::Inbox.code() && matches!(answer, Answer::Stored(_)) {
-            self.effects.push(Effect::Stored(id));
+        let clocks = self.clocks();
+        let Some((key, answer)) = self.host.disk.finish_one(clocks, by) else {
+            self.plan_disk_work();
+            return None;
+        };
+        match &answer {
+            Answer::Stored(_) => self.note_durable(key),
+            Answer::Wrong(what) => {
+                self.effects
+                    .push(Effect::Violation(Invariant::NoBug, what.clone()));
+            }
+            Answer::Loaded(_) | Answer::Fails(_) | Answer::Nothing => {}
         }
         Some((key, answer))
+    }
+
+    pub(super) fn note_durable(&mut self, StoreKey([kind, id @ ..]): StoreKey) {
+        if kind == RecordKind::Inbox.code() {
+            self.effects.push(Effect::Stored(id));
+        }
     }
 
     /// Carries out all that an engine wants, and sets its timer.
@@ -229,6 +264,7 @@ impl<'a> Driver<'a> {
             engine.packets_sent();
         }
         self.read_tap();
+        self.note_taken();
         let host = &mut *self.host;
         let deadline = engine.deadline();
         let due = deadline.map(|at| host.machine.clock.true_time_of(at.as_millis()));
@@ -264,9 +300,11 @@ impl<'a> Driver<'a> {
                     version,
                     bytes: bytes.to_vec(),
                     first_stored: self.now.plus(WRITE_TIME),
-                    place: 0,
+                    end: tom_store::store::end_of(key, version, expires, &bytes),
                     expires: life.map(|seconds| self.now.plus(Span::from_secs(seconds))),
                 };
+                let clocks = self.clocks();
+                self.host.disk.follow_clock(clocks, engine);
                 self.ask_disk(key, Operation::Store(record));
             }
             Output::Forget(key) => self.ask_disk(key, Operation::Forget),
@@ -289,45 +327,20 @@ impl<'a> Driver<'a> {
         }
     }
 
-    fn pass_on(&mut self, engine: &Engine<SoftKeys>, output: Output) {
+    pub(super) fn pass_on(&mut self, engine: &Engine<SoftKeys>, output: Output) {
         let effect = Effect::Output(Box::new(output), engine.time());
         self.effects.push(effect);
     }
 
     fn ask_disk(&mut self, key: StoreKey, operation: Operation) {
-        let at = self.now.plus(WRITE_TIME);
-        self.host.disk.pending.push_back((at, key, operation));
-        self.schedule(at, Due::Disk(self.host.node));
-    }
-
-    fn hand_over(&mut self, engine: &mut Engine<SoftKeys>, message: Message) {
-        let (id, from) = (message.id, message.from);
-        self.pass_on(engine, Output::Message(message));
-        let host = &*self.host;
-        let reference = u64::from_le_bytes(id.reference.0);
-        let bits = draw(
-            self.world.seed,
-            host.node,
-            0,
-            reference,
-            Purpose::Application,
-        );
-        let wait = Span::from_millis(sample(host.machine.takes_after_ms, bits) as u64);
-        let wait = wait.max(host.reads_from.since(self.now));
-        let is_read = happens(mix(bits), host.machine.reads);
-        if wait > Span::ZERO {
-            self.later(wait, Job::Confirm(id));
-        } else if let Err(refusal) = engine.confirm(host.instant(self.now), id) {
-            let what = format!("cannot confirm: {refusal}");
-            self.effects.push(Effect::Violation(Invariant::NoBug, what));
-        }
-        if is_read {
-            self.later(wait, Job::MarkRead(from, id));
+        let clocks = self.clocks();
+        if let Some(at) = self.host.disk.ask(clocks, key, operation) {
+            self.schedule(at, Due::Disk(self.host.node));
         }
     }
 }
 
-fn borrow_output_buffer(engine: &mut Engine<SoftKeys>) {
+pub(super) fn borrow_output_buffer(engine: &mut Engine<SoftKeys>) {
     if engine.output_buffer().is_empty() {
         *engine.output_buffer() = OUTPUT_BUFFER.take();
     }

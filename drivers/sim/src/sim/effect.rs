@@ -4,6 +4,7 @@ use std::any::Any;
 use std::net::SocketAddr;
 use std::sync::{Mutex, PoisonError};
 
+use tom_core::api::DeliveryId;
 use tom_core::time::UnixTime;
 use tom_core::wire::Reference;
 use tom_engine::api;
@@ -37,6 +38,8 @@ pub(super) enum Effect {
     Heard(Heard),
     /// A message is safe in the node's inbox.
     Stored([u8; 16]),
+    /// The node's application is done with a message.
+    Confirmed(DeliveryId),
     /// Holders keep an envelope of this message under this key.
     Deposit(StoreKey, Reference),
     /// The message with this number does not wait for a pair key any more.
@@ -94,6 +97,7 @@ impl Sim {
             Effect::Output(output, dated) => self.take_output(node, *output, dated),
             Effect::Heard(heard) => self.take_heard(node, heard),
             Effect::Stored(id) => self.ledger.note_stored(self.now, node, id),
+            Effect::Confirmed(id) => self.ledger.note_confirmed(node, id),
             Effect::Deposit(key, message) => self.note_deposit(node, key, message),
             Effect::KeyWaitEnded(number) => self.ledger.end_key_wait(self.now, number),
             Effect::ClockError(error) => {

@@ -28,7 +28,7 @@ pub enum Fault {
     Suspend(u32, Span),
     /// The node's wall clock steps by so many milliseconds.
     StepClock(u32, i64),
-    /// The node's disk takes no writes (`true`), or works again.
+    /// The node's disk is full (`true`), or works again.
     FullDisk(u32, bool),
     /// A node that is down loses its records, and keeps its identity.
     Wipe(u32),
@@ -137,7 +137,9 @@ impl Sim {
                 let _is_told_when_it_runs = self.feed(node, |_, _| ());
             }
             Fault::FullDisk(node, fails) => {
-                self.host_mut(node).disk.fails = fails;
+                let disk = &mut self.host_mut(node).disk;
+                disk.fails = fails;
+                disk.apply_ailment();
                 self.tell_disk(node);
             }
             Fault::Wipe(node) | Fault::Restore(node, _) if self.host(node).is_up() => {
@@ -148,10 +150,7 @@ impl Sim {
             }
             Fault::Wipe(node) => self.host_mut(node).disk.wipe(now),
             Fault::Restore(node, how) => self.host_mut(node).disk.restore(now, how),
-            Fault::BackUp(node) => {
-                let disk = &mut self.host_mut(node).disk;
-                disk.copy = Some(disk.records.clone());
-            }
+            Fault::BackUp(node) => self.host_mut(node).disk.back_up(),
             Fault::Turn(node, into) => self.turn(node, into),
             Fault::Cut(a, b) => self.network.cut.extend([(a, b), (b, a)]),
             Fault::Repair(a, b) => {

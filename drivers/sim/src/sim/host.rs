@@ -4,15 +4,16 @@ use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
-use tom_core::time::Instant;
+use tom_core::time::{Instant, UnixTime};
 use tom_core::wire::Reference;
 use tom_engine::api::RequestId;
 use tom_engine::{Engine, Setup};
 
 use super::adversary::Filter;
 use super::carriers::Plug;
-use super::disk::{Disk, RestoreOrder};
+use super::disk::{Clocks, Disk, RestoreOrder};
 use super::kinds::Uplink;
+use super::reader::Reader;
 use super::requests::Pending;
 use super::sockets::Sockets;
 use super::tap::{Heard, Shared};
@@ -81,6 +82,13 @@ impl Machine {
         matches!(self.nat, Nat::None | Nat::FullCone)
     }
 
+    /// Whether its current run has the store of `tom node`.
+    pub(crate) fn has_real_store(&self) -> bool {
+        let is_tom_node = !self.is_program && self.restore_order == RestoreOrder::AsWritten;
+        let has_store = self.setup.settings.durable || self.setup.config.stores_decisions;
+        is_tom_node && has_store && self.clock.wall_ms(Time::ZERO).is_some()
+    }
+
     /// Whether it stays linked with the seed nodes, as with `--peer` or a binding's `peer`. Others only join there.
     pub(crate) const fn keeps_seeds(&self) -> bool {
         self.is_program || self.setup.settings.open.is_none()
@@ -107,6 +115,7 @@ pub(crate) struct Host {
     pub(crate) asleep_until: Time,
     /// Its application confirms no message earlier.
     pub(crate) reads_from: Time,
+    pub(super) reader: Reader,
     pub(super) wake_at: Time,
     /// When it is next told the wall time.
     pub(super) clock_at: Time,
@@ -146,6 +155,7 @@ impl Host {
             started_at: Time::ZERO,
             asleep_until: Time::ZERO,
             reads_from: Time::ZERO,
+            reader: Reader::default(),
             wake_at: Time::NEVER,
             clock_at: Time::ZERO,
             sequence: 0,
@@ -185,6 +195,16 @@ impl Host {
 
     pub(crate) fn running(&self) -> Option<&Engine<SoftKeys>> {
         self.engine.as_deref()
+    }
+
+    /// `later_ms` is how much later than usual the run is dated.
+    pub(super) fn clocks(&self, now: Time, later_ms: u64) -> Clocks {
+        let unix_ms = self.machine.clock.wall_ms(now).unwrap_or(0);
+        Clocks {
+            time: now,
+            instant: self.instant(now),
+            unix: UnixTime::from_secs(unix_ms.saturating_add(later_ms) / 1_000),
+        }
     }
 
     pub(super) const fn instant(&self, now: Time) -> Instant {

@@ -42,9 +42,7 @@ impl Sim {
         match job {
             Job::File(job) => self.do_file_job(node, job),
             Job::Board(question) => self.answer_from_board(node, question),
-            Job::Confirm(id) => {
-                let _may_have_expired = self.feed(node, |engine, now| engine.confirm(now, id));
-            }
+            Job::Confirm(id) => self.drive(node, |driver| driver.confirm(id)),
             Job::MarkRead(from, id) => {
                 let read = request::Read::new(from.into(), id.into());
                 let _may_be_busy = self.feed(node, |engine, now| engine.request(now, read.into()));

@@ -7,11 +7,12 @@ use tom_core::identity::PublicKey;
 use tom_core::time as core_time;
 use tom_engine::Peer;
 
-use super::disk::RestoreOrder;
 use super::driver::Driver;
+use super::effect::Effect;
 use super::jobs::Job;
 use super::sockets::Sockets;
 use super::{Due, Error, Sim};
+use crate::check::Invariant;
 use crate::draw::Stream;
 use crate::net::sleep;
 use crate::scenario::model::Nat;
@@ -24,7 +25,30 @@ fn as_peers(seeds: &[(PublicKey, SocketAddr)]) -> Vec<Peer> {
 }
 
 impl Driver<'_> {
+    /// Returns whether the real store says that its records may be old.
+    fn open_store(&mut self) -> Result<bool, Error> {
+        let (clocks, host) = (self.clocks(), &mut *self.host);
+        if !host.machine.has_real_store() {
+            host.disk.outdate_files();
+            return Ok(false);
+        }
+        let (node, owner) = (host.node, host.address());
+        let seed = Seed::new(Stream::new(self.world.seed, &format!("node {node} disk")).array());
+        let is_durable = host.machine.setup.settings.durable;
+        let opened = host.disk.open_real_store(clocks, &seed, owner, is_durable);
+        // A commit may have become durable without an answer.
+        for key in Vec::from_iter(host.disk.records.keys().copied()) {
+            self.note_durable(key);
+        }
+        opened.map_err(|refusal| {
+            self.effects
+                .push(Effect::Violation(Invariant::NoBug, refusal.to_string()));
+            Error::impossible(refusal.to_string())
+        })
+    }
+
     fn build_engine(&mut self) -> Result<(), Error> {
+        let was_copied = self.open_store()?;
         let host = &mut *self.host;
         let node = host.node;
         host.starts += 1;
@@ -45,7 +69,7 @@ impl Driver<'_> {
         setup.allocates_on_demand = true;
         // A node without a store leaves that news for the next one that has one.
         setup.settings.copied =
-            setup.settings.durable && std::mem::take(&mut host.disk.is_known_copy);
+            setup.settings.durable && (std::mem::take(&mut host.disk.is_known_copy) || was_copied);
         let mut entropy = Stream::new(
             self.world.seed,
             &format!("node {node} start {}", host.starts),
@@ -59,23 +83,27 @@ impl Driver<'_> {
         Ok(())
     }
 
-    /// Gives a new engine the time, its records and its addresses.
-    fn restore(&mut self) {
+    /// In the order of `tom node`.
+    fn restore_from_real_store(&mut self) {
+        let clocks = self.clocks();
+        if let Some(engine) = &mut self.host.engine {
+            super::driver::borrow_output_buffer(engine);
+            self.host.disk.restore_from_real_store(clocks, engine);
+        }
+        self.drain_without_carriers();
+        self.tell_time();
+    }
+
+    fn restore_by_key(&mut self) {
         self.tell_time();
         let host = &mut *self.host;
         let now = host.instant(self.now);
         let Some(engine) = &mut host.engine else {
             return;
         };
-        let is_program = host.machine.is_program;
-        let order = if is_program {
-            RestoreOrder::ByKey
-        } else {
-            host.machine.restore_order
-        };
-        for (key, record) in host.disk.in_order(order) {
+        for (key, record) in &host.disk.records {
             // The bindings take no age.
-            let age = if is_program {
+            let age = if host.machine.is_program {
                 Span::ZERO
             } else {
                 self.now.since(record.first_stored)
@@ -83,6 +111,20 @@ impl Driver<'_> {
             let age = core_time::Span::from_millis(age.as_millis());
             let _may_have_expired = engine.restore(now, *key, record.version, &record.bytes, age);
         }
+    }
+
+    /// Gives a new engine the time, its records and its addresses.
+    fn restore(&mut self) {
+        if self.host.disk.has_real_store() {
+            self.restore_from_real_store();
+        } else {
+            self.restore_by_key();
+        }
+        let host = &mut *self.host;
+        let now = host.instant(self.now);
+        let Some(engine) = &mut host.engine else {
+            return;
+        };
         let local = host.sockets.local();
         if host.machine.has_udp {
             engine.set_interfaces(&[local.ip()]);
@@ -155,6 +197,8 @@ impl Sim {
             self.files.lose_unsynced_writes(node);
         }
         let host = &mut self.hosts[node as usize];
+        let clocks = host.clocks(self.now, self.world.later_ms);
+        host.disk.close_real_store(clocks, is_clean);
         host.disk.lose_pending(self.now);
         if !host.machine.setup.settings.durable {
             host.disk.lost_at = Some(self.now);
@@ -165,6 +209,40 @@ impl Sim {
         host.sockets.routes = tom_udp::Routes::default();
         self.forget_carriers(node);
         self.note(node, Fact::Life { up: false });
+        Ok(())
+    }
+
+    /// Call it before the crash that a power cut begins with. The commit under way gets so many writes and syncs.
+    pub(crate) fn interrupt_commit(&mut self, node: u32, after: usize) {
+        self.drive(node, |driver| {
+            let clocks = driver.clocks();
+            driver.host.disk.interrupt_commit(clocks, after);
+        });
+    }
+
+    /// The machine of a node that is down loses some of what it has not synced, and boots again.
+    pub(crate) fn cut_power(&mut self, node: u32) {
+        self.host_mut(node).disk.cut_power();
+    }
+
+    /// Says what the next [`FullDisk`](super::Fault::FullDisk) does to the real store.
+    pub(crate) fn choose_ailment(&mut self, node: u32, ailment: super::Ailment) {
+        self.host_mut(node).disk.ailment = ailment;
+    }
+
+    /// Flips a bit in the file of a running node's real store.
+    pub(crate) fn flip_bit(&mut self, node: u32, draw: u64) -> Result<(), Error> {
+        let disk = &self.host(node).disk;
+        if !self.runs(node) || !disk.has_real_store() || disk.is_in_trouble() {
+            return Err(Error::impossible(format!(
+                "node {node} has no real store at work"
+            )));
+        }
+        self.drive(node, |driver| {
+            let clocks = driver.clocks();
+            driver.host.disk.flip_bit(clocks, draw);
+        });
+        self.tell_disk(node);
         Ok(())
     }
 
@@ -230,8 +308,12 @@ impl Sim {
     }
 
     pub(super) fn tell_disk(&mut self, node: u32) {
-        let fails = self.host(node).disk.fails;
-        let _is_told_when_it_runs = self.feed(node, |engine, _| engine.set_store_fails(fails));
+        let disk = &self.host(node).disk;
+        // The real store says so itself.
+        if !disk.has_real_store() {
+            let fails = disk.fails;
+            let _is_told_when_it_runs = self.feed(node, |engine, _| engine.set_store_fails(fails));
+        }
         self.schedule(self.now, node, Due::Disk(node));
     }
 
@@ -248,12 +330,5 @@ impl Sim {
         if self.runs(node) {
             self.drain(node);
         }
-    }
-
-    /// The node's application takes no message for some time.
-    pub(crate) fn stay_away(&mut self, node: u32, lasts: Span) {
-        let until = self.now.plus(lasts);
-        let host = self.host_mut(node);
-        host.reads_from = host.reads_from.max(until);
     }
 }

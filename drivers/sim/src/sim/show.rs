@@ -20,7 +20,7 @@ impl Sim {
         let packets = &self.network.under_way;
         match due {
             Due::Wake(node) => format!("node {node}: its deadline"),
-            Due::Disk(node) => format!("node {node}: its disk is done with a write"),
+            Due::Disk(node) => format!("node {node}: its disk has work"),
             Due::Job { node, .. } => format!("node {node}: its driver acts"),
             Due::Arrive(packet) => format!(
                 "node {}: a packet reaches its line",

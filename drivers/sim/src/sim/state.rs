@@ -38,7 +38,7 @@ impl Sim {
             starts: host.starts,
             started_at: host.started_at,
             asleep_until: host.asleep_until,
-            is_disk_full: host.disk.fails,
+            is_disk_full: host.disk.is_in_trouble(),
         })
     }
 

@@ -7,6 +7,7 @@
 //! | file | subject |
 //! |---|---|
 //! | `mod.rs` | the store as the pump sees it |
+//! | `engine.rs` | what every driver does between it and an engine |
 //! | `writer.rs`, `batch.rs` | the thread, and what gathers for it |
 //! | `keeper.rs` | the thread's work, also on a disk that is full or fails |
 //! | `renewals.rs` | when the files are written anew |
@@ -34,6 +35,7 @@ mod clock;
 mod damage;
 mod decisions;
 pub(crate) mod disk;
+mod engine;
 mod file;
 mod files;
 mod health;
@@ -65,6 +67,7 @@ use crate::error::Error;
 use crate::lock::lock;
 pub use batch::Answer;
 pub use decisions::{export_decisions, import_decisions};
+pub use engine::end_of;
 use files::{Files, Location, PUT_BACK};
 use health::Health;
 use keeper::Keeper;
@@ -73,6 +76,8 @@ pub use offline::{Snapshot, exists};
 pub use record::Kept;
 use record::Key;
 use writer::Queue;
+
+type CoreRecords = Vec<(RecordKey, Kept)>;
 
 /// A node's open store. Dropping it writes pending changes and closes the file.
 #[derive(Debug)]
@@ -119,10 +124,14 @@ impl Store {
     ) -> Result<Self, Error> {
         let location = Location::as_found(path, owner);
         let (mut store, _) = Self::open_at(location, wake)?;
-        store.first.clear();
-        store.spooled.retain(|(key, _)| decisions::is_decision(key));
-        store.keep_put_back();
+        store.keep_only_decisions();
         Ok(store)
+    }
+
+    fn keep_only_decisions(&mut self) {
+        self.first.clear();
+        self.spooled.retain(|(key, _)| decisions::is_decision(key));
+        self.keep_put_back();
     }
 
     /// Leaves the news of [`was_copied`](Self::was_copied) for the next node that uses the sessions.
@@ -137,9 +146,23 @@ impl Store {
         location: Location,
         wake: impl Fn() + Send + Sync + 'static,
     ) -> Result<(Self, Vec<(RecordKey, Kept)>), Error> {
-        let mut files = Files::open(&location)?;
         let path = location.path.clone();
-        files.warn(&path);
+        let (mut store, keeper, left) = Self::open_with_keeper(location, Queue::new(wake))?;
+        let queue = store.queue.clone();
+        let thread = std::thread::Builder::new().name("tom-store".into());
+        let writer = thread.spawn(move || queue.write_all(keeper));
+        store.writer = Some(writer.map_err(|error| refusal::failed(&path, &error))?);
+        Ok((store, left))
+    }
+
+    /// Nothing is written until somebody lets the keeper serve the queue.
+    fn open_with_keeper(
+        location: Location,
+        queue: Queue,
+    ) -> Result<(Self, Keeper, CoreRecords), Error> {
+        let mut files = Files::open(&location)?;
+        let path = &location.path;
+        files.warn(path);
         let copied = files.is_a_copy();
         if copied {
             tracing::warn!(
@@ -164,18 +187,11 @@ impl Store {
         let known = |(key, kept)| Some((RecordKey::from_bytes(key)?, kept));
         let left = all.into_iter().filter_map(known).collect();
         let room = files.log_mut().map_or(u64::MAX, |log| log.room());
-        let queue = Arc::new(Queue::new(wake));
-        let writes = queue.clone();
         let keeper = Keeper::new(files, location, machine::clock::now());
         let health = keeper.health();
-        let run = move || writes.write_all(keeper);
-        let writer = std::thread::Builder::new()
-            .name("tom-store".into())
-            .spawn(run)
-            .map_err(|error| refusal::failed(&path, &error))?;
         let store = Self {
-            queue,
-            writer: Some(writer),
+            queue: Arc::new(queue),
+            writer: None,
             health,
             next,
             first,
@@ -189,7 +205,7 @@ impl Store {
         };
         // The first commit brings both files up to date.
         store.then(|| {});
-        Ok((store, left))
+        Ok((store, keeper, left))
     }
 
     /// Whether its records may be older than they once were: when it was opened, its file had been copied, restored
@@ -212,7 +228,7 @@ impl Store {
     }
 
     /// Gives an engine its records of kind 0: the confirmed time, and the ids of confirmed messages.
-    pub fn restore_first<K: Keys>(&mut self, engine: &mut Engine<K>, now: Instant) {
+    fn restore_first<K: Keys>(&mut self, engine: &mut Engine<K>, now: Instant) {
         engine.set_disk_room(self.room);
         let then = self.time();
         for (key, kept) in std::mem::take(&mut self.first) {
@@ -222,7 +238,7 @@ impl Store {
 
     /// Gives an engine the heads of the messages that wait here and its records about ports, and returns how many it has
     /// refused.
-    pub fn restore_spooled<K: Keys>(&mut self, engine: &mut Engine<K>, now: Instant) -> usize {
+    fn restore_spooled<K: Keys>(&mut self, engine: &mut Engine<K>, now: Instant) -> usize {
         let (then, spooled) = (self.time(), std::mem::take(&mut self.spooled));
         let is_refused =
             |(key, kept): &(Key, Kept)| !kept.restore(engine, StoreKey(*key), now, then);

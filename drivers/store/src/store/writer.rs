@@ -77,14 +77,18 @@ impl Queue {
     /// Writes batches until shutdown, then flushes the rest.
     pub(super) fn write_all(&self, mut keeper: Keeper) {
         while let Some(batch) = self.next(keeper.rest(clock::now()).as_millis()) {
-            let has_work = !batch.is_empty() || keeper.backlog() > 0;
-            let done = keeper.serve(batch, clock::now());
-            if has_work || !done.is_empty() {
-                self.report(done, keeper.backlog());
-            }
-            keeper.tidy(clock::now());
+            self.serve(&mut keeper, batch);
         }
         self.report(keeper.end(clock::now()), 0);
+    }
+
+    pub(super) fn serve(&self, keeper: &mut Keeper, batch: Batch) {
+        let has_work = !batch.is_empty() || keeper.backlog() > 0;
+        let done = keeper.serve(batch, clock::now());
+        if has_work || !done.is_empty() {
+            self.report(done, keeper.backlog());
+        }
+        keeper.tidy(clock::now());
     }
 
     fn report(&self, done: Done, refused: usize) {

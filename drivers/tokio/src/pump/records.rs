@@ -1,6 +1,6 @@
 //! Restores the store's records, and tells the engine what has become durable. Spec: driver, "Records".
 
-use tom_core::api::{DeliveryId, Record, RecordKey, RecordKind};
+use tom_core::api::{DeliveryId, RecordKey, RecordKind};
 use tom_core::time::UnixTime;
 use tom_engine::StoreKey;
 
@@ -13,29 +13,13 @@ fn is_of_inbox(answer: &Answer) -> bool {
 }
 
 impl Pump {
-    /// Feeds the wall clock and the stored records, before any other input. Records use the clock that they were
-    /// written under, so their messages survive if it has been set since. Spec DRV-16, DRV-31.
+    /// Feeds the wall clock and the stored records, before any other input. Spec DRV-16, DRV-31.
     pub(crate) fn restore(&mut self, all: &[(RecordKey, Kept)]) {
-        let is_durable = self.stores_messages();
-        if let Some(store) = &mut self.store {
-            let now = self.now;
-            let then = if is_durable {
-                store.time()
-            } else {
-                tom_host::clock::unix()
-            };
-            self.engine.clock(now, then.as_secs().saturating_mul(1_000));
-            if let Some(confirmed) = store.confirmed_time() {
-                self.engine.resume_from(confirmed);
-            }
-            store.restore_first(&mut self.engine, now);
-            let refused = all
-                .iter()
-                .filter(|(key, kept)| !kept.restore(&mut self.engine, (*key).into(), now, then));
-            if let refused @ 1.. = refused.count() + store.restore_spooled(&mut self.engine, now) {
-                // They stay where they are: a node with larger tables can read them.
-                tracing::warn!("{refused} records of the store were not read back");
-            }
+        if let Some(store) = &mut self.store
+            && let refused @ 1.. = store.restore(&mut self.engine, self.now, all)
+        {
+            // They stay where they are: a node with larger tables can read them.
+            tracing::warn!("{refused} records of the store were not read back");
         }
         if !crate::flavour::ROUTER && self.engine.doubts_grants() {
             tracing::warn!(
@@ -50,14 +34,8 @@ impl Pump {
 
     /// Sets the store's clock to the engine's time. Spec DRV-31.
     pub(super) fn sync_store_time(&mut self) {
-        let is_durable = self.stores_messages();
-        let Some(store) = &mut self.store else { return };
-        let (time, confirmed) = (self.engine.time(), self.engine.confirmed_time());
-        // The messages that a node leaves alone keep the clock that they were written by. But that has stood still
-        // since a reboot, and they would never be erased.
-        let has_later_time = || confirmed == time && store.confirmed_time() < Some(time);
-        if is_durable || store.is_of_earlier_boot() && has_later_time() {
-            store.set_times(time, confirmed);
+        if let Some(store) = &mut self.store {
+            store.follow_clock(&self.engine);
         }
     }
 
@@ -72,14 +50,8 @@ impl Pump {
         // First, so that a wrong clock does not expire the record.
         self.sync_store_time();
         let Some(store) = &mut self.store else { return };
-        let record = RecordKey::from_bytes(key.0).map(|key| Record {
-            key,
-            version,
-            bytes,
-        });
-        // The store erases by the confirmed time too, and also in a run that reads no mail.
-        let expires = expires.or_else(|| record?.end());
-        let is_session = record.is_some_and(|record| record.key.kind == RecordKind::Session);
+        let expires = tom_store::store::end_of(key, version, expires, bytes);
+        let is_session = key.0[0] == RecordKind::Session.code();
         // Such a session only has to precede the removal of the message's record, so it can share the next sync.
         if may_linger || self.is_confirming && is_session {
             store.write_lazily(key.0, version, expires, bytes);

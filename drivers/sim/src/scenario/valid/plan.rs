@@ -353,6 +353,11 @@ fn action(scenario: &Scenario, path: &str, action: Action) -> Check {
         | Action::RollBack { node, .. }
         | Action::Suspend { node, .. }
         | Action::FullDisk { node, .. }
+        | Action::FailingDisk { node, .. }
+        | Action::FlipBit { node }
+        | Action::PowerCut { node }
+        | Action::ReadSlowly { node, .. }
+        | Action::FailToRead { node, .. }
         | Action::WrongClock { node, .. }
         | Action::Move { node }
         | Action::Renumber { node }

@@ -91,6 +91,7 @@ pub(crate) struct Entry {
     draft: Draft,
     /// When its recipient's core first took it. It may then wait for an earlier one. Spec ORD-3.
     pub(crate) admitted: Option<Time>,
+    pub(crate) is_confirmed: bool,
     pub(crate) is_classical: bool,
     /// Its two ends had not met when it was sent.
     pub(crate) is_first_contact: bool,
@@ -139,6 +140,7 @@ impl Ledger {
             number,
             draft,
             admitted: None,
+            is_confirmed: false,
             is_classical: false,
             is_first_contact: !self.met.contains(&pair(draft.from, draft.to?)),
             attempts: None,
@@ -222,6 +224,12 @@ impl Ledger {
     pub(super) fn note_stored(&mut self, now: Time, node: u32, id: [u8; 16]) {
         if let Some((&Told { number, .. }, _)) = self.find_for(node, id) {
             self.truth.safe(number, now);
+        }
+    }
+
+    pub(super) fn note_confirmed(&mut self, node: u32, id: DeliveryId) {
+        if let Some((_, entry)) = self.find_for(node, id.to_bytes()) {
+            entry.is_confirmed = true;
         }
     }
 

@@ -3,6 +3,7 @@
 
 mod contents;
 mod disk;
+mod threadless;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -18,6 +19,7 @@ use crate::lock::lock;
 use contents::Contents;
 #[cfg(all(test, unix))]
 pub(super) use contents::tear;
+pub use threadless::Threadless;
 
 type Inode = Arc<Mutex<Contents>>;
 type Names = BTreeMap<PathBuf, Inode>;
