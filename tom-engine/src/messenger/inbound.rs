@@ -105,27 +105,21 @@ impl<K: Keys> Inbound<'_, K> {
     /// What was handed over in the last run waits for no gap again, and keeps its mark. Spec ORD-10.
     fn replay_restored(&mut self) {
         let now = self.base.now;
-        let (mut handed, mut late) = (Vec::new(), Vec::new());
+        let mut late = Vec::new();
         for (_, arrival) in self.restored.take_all() {
             let Arrival {
                 mut message,
                 has_orig,
                 mark,
             } = arrival;
-            let id = on_port(message.port, message.id);
-            if mark == Some(Mark::Late) {
-                message.late = true;
+            message.late = mark == Some(Mark::Late);
+            if message.late {
                 late.push(message);
-                continue;
+            } else {
+                self.arrivals.replay(now, message, has_orig, mark.is_some());
             }
-            if mark.is_some() || self.arrivals.has_passed(id) {
-                handed.push(id);
-            }
-            self.arrivals.arrive(now, message, has_orig);
         }
-        for id in handed {
-            self.arrivals.release_before(now, id);
-        }
+        self.arrivals.end_replay(now);
         for message in late {
             self.arrivals.arrive(now, message, true);
         }

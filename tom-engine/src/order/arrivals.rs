@@ -67,12 +67,6 @@ impl Arrivals {
         at.map_or(Awaited::No, |at| self.senders[at].awaits(id.reference))
     }
 
-    /// Whether a later message than this one has been handed over.
-    pub(crate) fn has_passed(&self, id: DeliveryId) -> bool {
-        let at = self.search(id.sender);
-        at.is_ok_and(|at| self.senders[at].has_passed(Number::of(id.reference)))
-    }
-
     /// Notes a message that went to the application before the last restart, and does not expire after `ends`.
     pub(crate) fn restore(&mut self, now: Instant, id: DeliveryId, ends: UnixTime) {
         let at = self.find(id.sender, now);
@@ -100,11 +94,39 @@ impl Arrivals {
     /// Takes a message from the core.
     pub(crate) fn arrive(&mut self, now: Instant, message: Message, has_orig: bool) {
         let at = self.find(message.port.party(message.id.sender), now);
-        let sender = &mut self.senders[at];
-        if !sender.arrive(now, message, has_orig, &mut self.ready) {
-            let due = Sender::first_due(now, self.reports_gaps);
-            sender.due = Some(sender.due.map_or(due, |at| at.min(due)));
-            self.due = Some(self.due.map_or(due, |at| at.min(due)));
+        if !self.senders[at].arrive(now, message, has_orig, &mut self.ready) {
+            self.note_held(now, at);
+        }
+    }
+
+    fn note_held(&mut self, now: Instant, at: usize) {
+        let (sender, due) = (
+            &mut self.senders[at],
+            Sender::first_due(now, self.reports_gaps),
+        );
+        sender.due = Some(sender.due.map_or(due, |at| at.min(due)));
+        self.due = Some(self.due.map_or(due, |at| at.min(due)));
+    }
+
+    /// Takes an unconfirmed message of the last run. Give all in their order of arrival, and then
+    /// [end the replay](Self::end_replay). Spec ORD-10.
+    pub(crate) fn replay(
+        &mut self,
+        now: Instant,
+        message: Message,
+        has_orig: bool,
+        was_past_gap: bool,
+    ) {
+        let at = self.find(message.port.party(message.id.sender), now);
+        self.senders[at].replay(now, message, (has_orig, was_past_gap), &mut self.ready);
+    }
+
+    pub(crate) fn end_replay(&mut self, now: Instant) {
+        for at in 0..self.senders.len() {
+            self.senders[at].end_replay(now, &mut self.ready);
+            if !self.senders[at].is_idle() {
+                self.note_held(now, at);
+            }
         }
     }
 

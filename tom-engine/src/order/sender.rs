@@ -46,6 +46,8 @@ struct Held {
     message: Message,
     since: Instant,
     reports: u8,
+    /// An earlier run has handed it over past a gap.
+    was_released: bool,
 }
 
 impl Held {
@@ -134,8 +136,13 @@ impl Sender {
     }
 
     /// Whether a later one of the same life of its sender has been handed over.
-    pub(super) fn has_passed(&self, number: Number) -> bool {
+    fn has_passed(&self, number: Number) -> bool {
         (self.tips.iter().flatten()).any(|tip| tip.is_after(number, NEAR))
+    }
+
+    /// Whether a later one has been handed over past a gap, also in another life of its sender.
+    fn has_skipped(&self, number: Number) -> bool {
+        (self.skipped_to).is_some_and(|(to, _)| to.is_after(number, FEW_SKIPS))
     }
 
     /// Spec ORD-6.
@@ -150,10 +157,9 @@ impl Sender {
         self.tips[..=before.unwrap_or(TIPS - 1)].rotate_right(1);
         self.tips[0] = Some(number);
         let is_past_gap = follows && before.is_none();
-        // After a restart older ones are handed over again, and must not shorten the range of those that are late.
-        let is_behind = (self.skipped_to).is_some_and(|(to, _)| to.is_after(number, FEW_SKIPS));
-        // A skip notice makes no difference: a message that its sender has given up may come after all.
-        if is_past_gap && !is_behind {
+        // A skip notice makes no difference: a message that its sender has given up may come after all. After a
+        // restart older ones are handed over again, and must not shorten the range of those that are late.
+        if is_past_gap && !self.has_skipped(number) {
             self.skipped_to = Some((number, ends));
         }
         is_past_gap
@@ -164,6 +170,36 @@ impl Sender {
         let number = Number::of(id);
         if !self.has_passed(number) {
             self.advance(number, ends, id.0[7] == FOLLOWS);
+        }
+    }
+
+    /// Takes an unconfirmed message of the last run, in the order of arrival. Its predecessor may be confirmed while
+    /// earlier ones are not, so it waits for [`Self::end_replay`]. Spec ORD-10.
+    pub(super) fn replay(
+        &mut self,
+        now: Instant,
+        message: Message,
+        (has_orig, was_released): (bool, bool),
+        out: &mut VecDeque<Ready>,
+    ) {
+        let number = Number::of(message.id.reference);
+        if has_orig && message.id.reference.0[7] == FOLLOWS {
+            return self.hold(now, message, was_released);
+        }
+        self.release_before(now, (number, message.written), out);
+        self.hand_over(now, message, false, out);
+    }
+
+    /// Hands over all up to the last message that had its turn in the last run.
+    pub(super) fn end_replay(&mut self, now: Instant, out: &mut VecDeque<Ready>) {
+        let had_turn = |held: &Held| {
+            let number = held.number();
+            let is_next = self.tip_before(number).is_some();
+            held.was_released || is_next || self.has_passed(number) || self.has_skipped(number)
+        };
+        if let Some(last) = self.held.iter().rposition(had_turn) {
+            (0..=last).for_each(|_| self.release_at(now, 0, out));
+            self.release_next(now, out);
         }
     }
 
@@ -186,7 +222,7 @@ impl Sender {
             // Its sender has nothing earlier under way, so no gap before it will close. Spec ORD-4.
             self.skip_gaps_before(now, (number, message.written), out);
         } else if self.tip_before(number).is_none() {
-            self.hold(now, message);
+            self.hold(now, message, false);
             self.release_next(now, out);
             return self.held.is_empty();
         }
@@ -263,23 +299,33 @@ impl Sender {
     pub(super) fn skip_gaps_before(
         &mut self,
         now: Instant,
-        (number, written): (Number, UnixTime),
+        first: (Number, UnixTime),
         out: &mut VecDeque<Ready>,
     ) {
-        // Runs from different lives of the sender may be mixed.
-        while let Some(at) = (self.held.iter()).position(|it| !it.follows(number, written)) {
-            self.release_at(now, at, out);
-        }
+        self.release_before(now, first, out);
         self.release_next(now, out);
     }
 
-    fn hold(&mut self, now: Instant, message: Message) {
+    fn release_before(
+        &mut self,
+        now: Instant,
+        (number, time): (Number, UnixTime),
+        out: &mut VecDeque<Ready>,
+    ) {
+        // Runs from different lives of the sender may be mixed.
+        while let Some(at) = (self.held.iter()).position(|it| !it.follows(number, time)) {
+            self.release_at(now, at, out);
+        }
+    }
+
+    fn hold(&mut self, now: Instant, message: Message, was_released: bool) {
         let later = (self.held.iter().rev()).take_while(|held| held.is_later_than(&message));
         let at = self.held.len() - later.count();
         let held = Held {
             message,
             since: now,
             reports: 0,
+            was_released,
         };
         self.held.insert(at, held);
     }

@@ -449,3 +449,25 @@ fn the_mark_of_a_message_that_the_store_has_lost_is_removed() {
     assert_eq!(restart_and_read(&mut net), []);
     assert!(!net.host(3).disk.contains_key(&key));
 }
+
+// Covers: ORD-10
+#[test]
+fn what_a_reader_has_left_among_confirmed_messages_comes_again_in_order() {
+    let mut net = line(true);
+    (net.loss_percent, net.host(3).unread) = (20, Some(VecDeque::new()));
+    net.offer((1, 3), 0..40, 8);
+    net.run_until(120, |net| {
+        net.hosts[&3].unread.iter().flatten().count() == 40
+    });
+    let (now, host) = (net.now, net.host(3));
+    let mut left = Vec::new();
+    for (place, message) in host.unread.take().unwrap().into_iter().enumerate() {
+        if place % 3 == 1 {
+            left.push((place, message.late));
+        } else {
+            host.take(now, message);
+        }
+    }
+    net.run(1);
+    assert_eq!(restart_and_read(&mut net), left);
+}
