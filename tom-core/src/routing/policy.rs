@@ -108,7 +108,7 @@ impl Router<'_> {
                 .filter(|via| query.attempt < 2 || via.rank > RANK_FAILED)
                 .max_by_key(|via| {
                     let is_demoted = is_spare(via.link) || has_spare_via && !beats_spare(via);
-                    (!is_demoted, via.source == Source::Proof, via.rank)
+                    (!is_demoted, via.source != Source::Answer, via.rank)
                 })
         });
         match (best, due_direct) {

@@ -72,6 +72,9 @@ pub(crate) struct Via {
 pub(crate) enum Source {
     /// It answered a probe.
     Answer,
+    /// The destination has named it as its first relay. It is chosen like a proven one, but not vouched for.
+    #[cfg(feature = "open")]
+    Named,
     /// A proof came back through it.
     Proof,
 }
@@ -202,7 +205,7 @@ impl Router<'_> {
                 via.rank.max(rank)
             };
             // A proven route keeps the time of its proof, or hearsay would prolong the vouching. Spec RTE-18.
-            if via.source == Source::Answer {
+            if via.source != Source::Proof {
                 via.at = now;
             }
             return;
@@ -231,7 +234,7 @@ impl Router<'_> {
             if via.link == link {
                 via.rank = RANK_MAX;
                 // Otherwise any proven route would still come first.
-                via.source = Source::Proof;
+                via.source = via.source.max(Source::Named);
             }
         }
     }

@@ -244,6 +244,18 @@ fn a_link_that_is_gone_is_vouched_for_to_nobody() {
     }
 }
 
+// Covers: RNG-40, RTE-21
+#[cfg(feature = "open")]
+#[test]
+fn a_preferred_way_is_not_vouched_for_before_its_proof() {
+    let mut net = Net::with([1, 2]);
+    let way = net.at(2);
+    net.parts().0.answered(DST, way, 1, now(0));
+    net.parts().0.prefer(DST, way);
+    asked(&mut net, 1, DST, 1, 0);
+    assert_eq!(answer(&mut net, 1), Some((99, REACH_UNKNOWN)));
+}
+
 /// RTE-18: a route is advertised for ten minutes after its proof, at its distance plus one.
 #[test]
 fn only_ways_proven_lately_are_vouched_for() {
