@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { appendFile, cp, mkdir, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";
+import { appendFile, cp, mkdir, readFile, rename, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Worker } from "node:worker_threads";
@@ -17,6 +17,7 @@ import {
   UnknownOutcomeError,
   UnprovenError,
 } from "tom-sdk";
+import { isCopy, markOf } from "../tom-protocol/src/nodejs/copies.js";
 import type { Link } from "../tom-sdk/src/link.js";
 import { openStream, serve } from "../tom-sdk/src/services.js";
 import { folder, native, start, until } from "./helpers.js";
@@ -402,6 +403,15 @@ test("an invite outlives a restart, and a port that is in use has a code", async
   const moved = await node(t, [], { data, listen: undefined });
   await (await node(t, [], { listen: undefined })).send(await moved.invite(), "hi", { timeout_ms });
   assert.match(String(warned.mock.calls[0]?.arguments[0]), /is not free/);
+});
+
+// Covers: DRV-51
+test("a restored file is a copy even with its old creation time", async () => {
+  const path = join(folder(), "records");
+  await writeFile(path, "");
+  const found = await stat(path, { bigint: true });
+  assert.equal(await isCopy(path, markOf(found)), false);
+  assert.equal(await isCopy(path, markOf({ ...found, ino: found.ino + 1n })), true);
 });
 
 test("a folder that is put back keeps earlier grants shut until they are confirmed, and one that is moved does not", async (t) => {

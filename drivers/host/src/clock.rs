@@ -3,6 +3,9 @@
 //! The engine's clock is monotonic and includes suspend, so retries that fell due during sleep run on resume.
 //! Wall time may jump and is only passed on.
 
+#[cfg(any(not(unix), all(test, target_os = "linux")))]
+mod uptime;
+
 use tom_core::time::{Instant, UnixTime};
 
 #[cfg(feature = "paused")]
@@ -42,26 +45,60 @@ fn nanos() -> u64 {
     time.map_or(0, |time| std::time::Duration::from(time).as_nanos() as u64)
 }
 
-/// Nanoseconds since the first call; the system's clock counts suspend.
+/// The first reading of this process.
 #[cfg(not(unix))]
 #[expect(
     clippy::disallowed_methods,
     reason = "the one place where the monotonic clock is read"
 )]
+fn start() -> (std::time::Instant, uptime::Uptime) {
+    static START: std::sync::OnceLock<(std::time::Instant, uptime::Uptime)> =
+        std::sync::OnceLock::new();
+    *START.get_or_init(|| {
+        let now = std::time::Instant::now();
+        (now, uptime::Uptime::of(now))
+    })
+}
+
+/// The processes of one boot agree within a second. The system's clock counts suspend.
+#[cfg(not(unix))]
 fn nanos() -> u64 {
-    static START: std::sync::OnceLock<std::time::Instant> = std::sync::OnceLock::new();
-    let start = START.get_or_init(std::time::Instant::now);
-    u64::try_from(start.elapsed().as_nanos()).unwrap_or(u64::MAX)
+    let (start, uptime) = start();
+    let time = std::time::Duration::from_secs(uptime.secs.into()) + start.elapsed();
+    u64::try_from(time.as_nanos()).unwrap_or(u64::MAX)
 }
 
 /// Identifies the current boot, within which [`now`] is continuous. `None` if the system has no such id.
 #[must_use]
 pub fn boot() -> Option<u128> {
     static BOOT: std::sync::OnceLock<Option<u128>> = std::sync::OnceLock::new();
-    *BOOT.get_or_init(|| {
-        let id = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
-        u128::from_str_radix(&id.trim().replace('-', ""), 16).ok()
-    })
+    *BOOT.get_or_init(read_boot)
+}
+
+#[cfg(not(windows))]
+fn read_boot() -> Option<u128> {
+    let id = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
+    u128::from_str_radix(&id.trim().replace('-', ""), 16).ok()
+}
+
+/// Windows counts its boots in the registry, for which the standard library has no call.
+#[cfg(windows)]
+fn read_boot() -> Option<u128> {
+    use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+    use std::os::windows::process::CommandExt;
+
+    const KEY: &str = r"HKLM\SYSTEM\CurrentControlSet\Control\Session Manager\Memory Management\PrefetchParameters";
+    const CREATE_NO_WINDOW: u32 = 0x0800_0000;
+    let system = std::path::PathBuf::from(std::env::var_os("SystemRoot")?);
+    let mut reg = std::process::Command::new(system.join(r"System32\reg.exe"));
+    reg.args(["query", KEY, "/v", "BootId"]);
+    let output = reg.creation_flags(CREATE_NO_WINDOW).output().ok()?;
+    let text = String::from_utf8_lossy(&output.stdout);
+    let count = u32::from_str_radix(text.rsplit_once("0x")?.1.trim(), 16).ok()?;
+    // A folder may move to another machine that has booted as often.
+    let machine = std::env::var_os("COMPUTERNAME");
+    let origin = BuildHasherDefault::<DefaultHasher>::new().hash_one((machine, start().1.era));
+    Some(u128::from(origin) << 64 | u128::from(count))
 }
 
 /// The wall time, or the start of 1970 if the system has none.

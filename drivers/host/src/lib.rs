@@ -17,6 +17,8 @@ pub mod clock;
 #[doc(hidden)]
 pub mod duration;
 mod error;
+#[cfg(windows)]
+mod file_id;
 mod files;
 mod identity;
 mod syncs;
@@ -30,6 +32,9 @@ pub use address::{
     AddressKind, Nat64Prefix, Translator, candidate_list, may_be_dialled, source_address,
 };
 pub use error::Error;
+#[cfg(windows)]
+#[doc(hidden)]
+pub use file_id::file_id;
 pub use files::{
     beside, is_private, leave_entry_to_owner, leave_to_owner, new_private, private_dir, remedy,
     replace, sync_dir,

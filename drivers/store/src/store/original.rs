@@ -66,7 +66,13 @@ pub(super) fn mark_of(path: &Path) -> io::Result<Mark> {
         Some(_) if renumbers_inodes(path) => 0,
         _ => std::os::unix::fs::MetadataExt::ino(&about),
     };
-    #[cfg(not(unix))]
+    #[cfg(windows)]
+    let inode = match since_epoch {
+        // FAT and exFAT number a file by its place in its folder. They keep times in steps of 10 ms, and NTFS of 100 ns.
+        Some(time) if time.subsec_nanos().is_multiple_of(10_000_000) => 0,
+        _ => tom_host::file_id(path)?,
+    };
+    #[cfg(not(any(unix, windows)))]
     let inode = 0;
     Ok(mark(
         since_epoch.map_or(0, |span| span.as_nanos() as u64),
