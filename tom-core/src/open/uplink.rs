@@ -25,6 +25,27 @@ impl LinkState {
     }
 }
 
+/// The best neighbour that a node has had in this run. Spec GWY-2.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Met {
+    Nobody,
+    /// One outside the open network, over a link that is not slow.
+    Visitor,
+    OpenNetwork,
+}
+
+impl Met {
+    pub(crate) fn updated(self, cx: &Context<'_>) -> Self {
+        if self == Self::OpenNetwork || is_inside(cx) {
+            Self::OpenNetwork
+        } else if cx.out.links.any(|it| it.greeted && it.speed.is_none()) {
+            Self::Visitor
+        } else {
+            self
+        }
+    }
+}
+
 /// False at most nodes, which then skip all that is about gateways.
 #[inline]
 pub(crate) const fn may_have_carriers(cx: &Context<'_>) -> bool {
@@ -42,12 +63,12 @@ pub(crate) fn is_only_relay(cx: &Context<'_>, link: &Link) -> bool {
 }
 
 /// How many carriers lie between a guest of this node and the open network.
-fn depth_of_guests(cx: &Context<'_>, has_been_inside: bool) -> Option<u8> {
+fn depth_of_guests(cx: &Context<'_>, met: Met) -> Option<u8> {
     if is_inside(cx) {
         return Some(1);
     }
     // It may be the last member that is left, and still has mail. With 1, two such nodes would each follow the other.
-    if has_been_inside {
+    if met == Met::OpenNetwork {
         return Some(2);
     }
     let heard = cx.out.links.values().map(|it| it.open.uplink.heard.depth());
@@ -61,10 +82,11 @@ fn has_better_link(cx: &Context<'_>, link: &Link) -> bool {
 }
 
 /// Tells the peer of each spare link what this node does for it, if that has changed. Spec GWY-2.
-pub(crate) fn offer_services(cx: &mut Context<'_>, holds_mail: bool, has_been_inside: bool) {
+pub(crate) fn offer_services(cx: &mut Context<'_>, holds_mail: bool, met: Met) {
     let forwards = cx.config.forwards();
-    let own = depth_of_guests(cx, has_been_inside)
-        .filter(|depth| forwards && *depth <= Services::MAX_DEPTH);
+    let own = depth_of_guests(cx, met).filter(|depth| forwards && *depth <= Services::MAX_DEPTH);
+    let has_gateway = cx.out.links.any(|link| link.open.uplink.heard.depth() > 0);
+    let is_visited = met == Met::Visitor && !has_gateway;
     let mut next = cx.out.links.oldest();
     while let Some(idx) = next {
         next = cx.out.links.after(idx);
@@ -81,6 +103,7 @@ pub(crate) fn offer_services(cx: &mut Context<'_>, holds_mail: bool, has_been_in
         let locates = depth > 0 && cfg!(not(tom_router));
         let services = Services::new(depth, forwards && holds_mail, locates);
         let services = services.with_links(has_better_link(cx, link), cx.out.links.len() > 1);
+        let services = services.with_visits(is_visited);
         let at = LinkRef { idx, id: link.id };
         if services != told
             && cx.out.push_control(at, LinkJob::Gateway)
@@ -99,7 +122,7 @@ fn best(cx: &Context<'_>, qualifies: impl Fn(&Link) -> bool) -> Option<LinkRef> 
     let links = (cx.out).links_where(|link| link.is_spare() && link.greeted && qualifies(link));
     let rank = |link: &Link| {
         let depth = link.open.uplink.heard.depth();
-        (link.is_metered(), depth, link.patience(0))
+        (depth == 0, link.is_metered(), depth, link.patience(0))
     };
     links.min_by_key(|(_, link)| rank(link)).map(|(at, _)| at)
 }
@@ -114,7 +137,7 @@ pub(crate) fn gateway(cx: &Context<'_>) -> Option<LinkRef> {
 pub(crate) fn holder(cx: &Context<'_>) -> Option<LinkRef> {
     best(cx, |link| {
         let LinkState { heard, told } = link.open.uplink;
-        let is_only_peer = told.depth() == 0 && is_only_relay(cx, link);
-        heard.holds_mail() && (link.is_gateway() || is_only_peer)
+        let is_next_best = told.depth() == 0 && (heard.is_visited() || is_only_relay(cx, link));
+        heard.holds_mail() && (link.is_gateway() || is_next_best)
     })
 }

@@ -15,6 +15,7 @@ use crate::identity::Keys;
 use crate::open::custody::Due;
 use crate::open::named::Named;
 use crate::open::ring::note_change;
+use crate::open::uplink::Met;
 use crate::open::{Network, uplink};
 use crate::routing::RouteQuery;
 use crate::time::Span;
@@ -36,14 +37,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// A link has come or gone, or its peer has said what it is. Spec GWY-2, GWY-10.
     pub(in crate::dispatch) fn review_gateways(&mut self) {
         // The first carrier may come after the last neighbour has left.
-        let (holds_mail, has_been_inside) = self.open.custody().map_or((false, false), |it| {
-            it.state.has_been_inside = it.state.has_been_inside || uplink::is_inside(&self.cx);
-            (it.holds_for_others(), it.state.has_been_inside)
+        let (holds_mail, met) = self.open.custody().map_or((false, Met::Nobody), |it| {
+            it.state.met = it.state.met.updated(&self.cx);
+            (it.holds_for_others(), it.state.met)
         });
         if !uplink::may_have_carriers(&self.cx) {
             return;
         }
-        uplink::offer_services(&mut self.cx, holds_mail, has_been_inside);
+        uplink::offer_services(&mut self.cx, holds_mail, met);
         let holder = uplink::holder(&self.cx).map(|at| at.id);
         if let Some(mut custody) = self.open.custody()
             && core::mem::replace(&mut custody.state.gateway, holder) != holder

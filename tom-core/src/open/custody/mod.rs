@@ -223,8 +223,7 @@ pub(crate) struct State {
     holds_for_others: bool,
     /// The link over which a guest deposits its mail.
     pub(crate) gateway: Option<LinkId>,
-    /// Whether it has had a neighbour in the open network in this run. Spec GWY-2.
-    pub(crate) has_been_inside: bool,
+    pub(crate) met: crate::open::uplink::Met,
     /// Only a closed node draws from it.
     rng: Drbg,
     /// Until then an own envelope may exist that no table knows, so no recall counts as complete.
@@ -335,7 +334,7 @@ impl Store {
             state: State {
                 holds_for_others: true,
                 gateway: None,
-                has_been_inside: false,
+                met: crate::open::uplink::Met::Nobody,
                 rng: make.rng,
                 doubts_until: None,
                 complete_since: Instant::ZERO,

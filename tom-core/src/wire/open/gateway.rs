@@ -23,6 +23,7 @@ impl Services {
     const LOCATES: u8 = 8;
     const ONLY_WAY: u8 = 16;
     const ONLY_LINK: u8 = 32;
+    const VISITED: u8 = 64;
 
     pub(crate) fn new(depth: u8, holds_mail: bool, locates: bool) -> Self {
         let holds_mail = if holds_mail { Self::HOLDS_MAIL } else { 0 };
@@ -35,6 +36,16 @@ impl Services {
         let only_way = if has_better { 0 } else { Self::ONLY_WAY };
         let only_link = if has_other { 0 } else { Self::ONLY_LINK };
         Self(self.0 | only_way | only_link)
+    }
+
+    /// Adds whether the sender is [visited](Self::is_visited).
+    pub(crate) const fn with_visits(self, is_visited: bool) -> Self {
+        Self(self.0 | if is_visited { Self::VISITED } else { 0 })
+    }
+
+    /// Whether the sender leads to no open network, but others come to it over links that are not slow.
+    pub(crate) const fn is_visited(self) -> bool {
+        self.0 & Self::VISITED != 0
     }
 
     /// Whether the sender has no other link at all.
