@@ -480,10 +480,11 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         }
     }
 
-    /// Moves the restored messages whose expiry is among `ends` by some seconds. Spec DRV-47.
+    /// Moves the restored messages whose expiry is among `ends` by some seconds. Without `ends`, it moves those whose
+    /// life must not grow. Spec DRV-47.
     #[cfg(feature = "open")]
     #[doc(hidden)]
-    pub fn redate_messages(&mut self, ends: &core::ops::Range<u64>, by: i64) {
+    pub fn redate_messages(&mut self, ends: Option<&core::ops::Range<u64>>, by: i64) {
         self.world().redate_messages(ends, by);
     }
 

@@ -143,6 +143,12 @@ pub enum OwnedInput {
     /// [`Command::ReportSkip`].
     #[doc(hidden)]
     ReportSkip(PublicKey, crate::api::SkipNotice),
+    /// [`Command::MayShareClock`].
+    #[doc(hidden)]
+    MayShareClock(LinkId),
+    /// [`Self::Send`] with an expiry that was set before.
+    #[doc(hidden)]
+    SendDated(crate::api::Dating, alloc::boxed::Box<Self>),
 }
 
 impl OwnedInput {
@@ -174,6 +180,7 @@ impl OwnedInput {
             Input::Command(Command::Deposit) => Self::Deposit,
             Input::Command(Command::Resume(served, met)) => Self::Resume(*served, met.to_vec()),
             Input::Command(Command::ExpectPauses(link)) => Self::ExpectPauses(*link),
+            Input::Command(Command::MayShareClock(link)) => Self::MayShareClock(*link),
             Input::Command(Command::Spare(spare)) => Self::Spare(*spare),
             Input::Command(Command::Gossip(payload)) => Self::Gossip(payload.to_vec()),
             Input::Command(Command::Recall(id)) => Self::Recall(*id),
@@ -212,6 +219,10 @@ impl OwnedInput {
         };
         let plain = match send.policy {
             Some(policy) => Self::SendWith(policy, plain.into()),
+            None => plain,
+        };
+        let plain = match send.dating {
+            Some(dating) => Self::SendDated(dating, plain.into()),
             None => plain,
         };
         match send.id {
@@ -302,6 +313,10 @@ impl OwnedInput {
             Self::SendWith(policy, ref send) => {
                 change(send.as_input(copy), |to| to.policy = Some(policy))
             }
+            Self::SendDated(dating, ref send) => {
+                change(send.as_input(copy), |to| to.dating = Some(dating))
+            }
+            Self::MayShareClock(link) => Input::Command(Command::MayShareClock(link)),
             Self::Unpin(peer) => Input::Command(Command::Unpin(peer)),
             Self::Pin(peer) => Input::Command(Command::Pin(peer)),
             Self::Prepare(peer) => Input::Command(Command::Prepare(peer)),

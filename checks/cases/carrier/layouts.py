@@ -159,7 +159,7 @@ def read_guest(body: bytes) -> Fields:
 def read_gateway(body: bytes) -> Fields:
     """GWY-1."""
     services = Reader(body).number(1)
-    flags = {"holds": 4, "locates": 8, "only_way": 16, "only_link": 32}
+    flags = {"holds": 4, "locates": 8, "only_way": 16, "only_link": 32, "visited": 64}
     return {"depth": services & 3} | {name: bool(services & bit) for name, bit in flags.items()}
 
 

@@ -273,7 +273,7 @@ def hear_offer(link: Link) -> None:
         return [layouts.read_gateway(body) for body in link.bodies(0, GATEWAY)]
 
     link.until("the node offers a depth (GWY-2)", lambda: any(offer["depth"] for offer in offers()))
-    of_member = {"depth": 1, "holds": True, "locates": True, "only_way": False, "only_link": False}
+    of_member = {"depth": 1, "holds": True, "locates": True, "only_way": False, "only_link": False, "visited": False}
     check(offers()[-1] == of_member, f"{offers()} ends with a member's offer")
 
 

@@ -97,7 +97,8 @@ CASES: dict[str, list[tuple[str, object, str]]] = {
         ("no offer", b"\0", "read"),
         ("a site that holds mail", b"\x14", "read"),
         ("a guest without another link", b"\x30", "read"),
-        ("other bits and further bytes", b"\xc3\xff", "read"),
+        ("a visited node that holds mail", b"\x74", "read"),
+        ("other bits and further bytes", b"\x83\xff", "read"),
         ("empty", b"", "Truncated"),
     ],
     "behind": [

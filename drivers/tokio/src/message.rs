@@ -40,8 +40,11 @@ pub struct Message {
     pub port: Port,
     /// The payload.
     pub bytes: Vec<u8>,
-    /// When the message was written, by the sender's clock. The time is too early if the sender shortened the lifetime.
+    /// When the message was written, by the sender's clock. It is the time of arrival for a small device, and if the
+    /// time is not known. It is too early if the sender chose a lifetime of over an hour.
     pub written: SystemTime,
+    /// False if the message arrived in the last hour of its life. Its expiry then does not tell when it was written.
+    pub is_written_known: bool,
     /// When the message expires, by the sender's clock.
     pub ends: SystemTime,
     /// Whether the message came in a session. It is false for a 0-RTT message. An attacker who later steals this node's
@@ -85,6 +88,7 @@ impl Message {
             port: message.port,
             bytes: message.payload,
             written: time(message.written),
+            is_written_known: message.is_written_known,
             ends: time(message.ends),
             in_session: message.in_session,
             protection: message.protection,

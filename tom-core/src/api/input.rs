@@ -210,6 +210,9 @@ pub enum Command<'a> {
     /// Tell a recipient which message another comes after, though their numbers are apart. Spec ORD-11.
     #[doc(hidden)]
     ReportSkip(PublicKey, SkipNotice),
+    /// The peer of this link may run on this machine. Feed it right after the link's `Up`. Spec CON-31.
+    #[doc(hidden)]
+    MayShareClock(LinkId),
 }
 
 /// The body of a skip notice, after its first four bytes: a port and two ids.
@@ -233,7 +236,7 @@ variant_codes! {
     Send = 1, Read = 2, Candidates = 3, LookUp = 4, Gossip = 5, Recall = 6, SetAnchor = 7,
     ReadAnchor = 8, ReportGap = 9, Near = 10, Unpin = 11, Pin = 12, Prepare = 13, Deposit = 14,
     Resume = 15, ExpectPauses = 16, Unprepare = 17, Pause = 18, Dialling = 19, Spare = 20,
-    Distrust = 21, ReportSkip = 22,
+    Distrust = 21, ReportSkip = 22, MayShareClock = 23,
 }
 
 /// One message to send.
@@ -260,6 +263,18 @@ pub struct Outgoing<'a> {
     /// Whether the payload is the body of a PORT, and so begins with its header. Spec PRT-2.
     #[doc(hidden)]
     pub on_port: bool,
+    /// How the expiry was set, if the message has waited elsewhere and `lifetime` is what is left.
+    #[doc(hidden)]
+    pub dating: Option<Dating>,
+}
+
+/// How a message's expiry was set. Spec CON-29.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Dating {
+    /// Whether the application has chosen the lifetime.
+    pub is_chosen: bool,
+    /// Whether the node has restarted since.
+    pub is_of_earlier_run: bool,
 }
 
 impl<'a> Outgoing<'a> {
@@ -282,6 +297,7 @@ impl<'a> Outgoing<'a> {
             policy: None,
             id: None,
             on_port: false,
+            dating: None,
         }
     }
 }

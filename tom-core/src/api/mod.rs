@@ -26,6 +26,8 @@ mod wait;
 
 pub use crate::timer::{Deadline, WakeReason};
 pub use event::{Event, MessageState, Role};
+#[doc(hidden)]
+pub use input::Dating;
 pub use input::{Command, Input, LinkEvent, LinkId, Outgoing, SendResult, SkipNotice};
 #[cfg(feature = "open")]
 #[doc(hidden)]

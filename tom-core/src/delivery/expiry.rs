@@ -170,6 +170,7 @@ impl Messages<'_> {
     pub(crate) fn shift_expiries(
         &mut self,
         cx: &mut Context<'_>,
+        contacts: &session::Contacts<'_>,
         step: ClockStep,
         mut on_outdated: impl FnMut(&mut Context<'_>, MessageId),
     ) {
@@ -180,9 +181,11 @@ impl Messages<'_> {
             next = self.outbox.after(idx);
             let message = self.outbox.get(idx);
             let restored = message.filter(|message| message.position.is_restored());
-            let by = restored.map_or(step.by, |message| {
+            let usual = restored.map_or(step.by, |message| {
                 step.for_earlier_end(message.expiry.into(), latest)
             });
+            let limited = message.and_then(|message| message.limited_step(contacts, step.by));
+            let by = limited.unwrap_or(usual);
             if by == 0 {
                 // It may have been set aside.
                 self.unqueue(cx, idx);
@@ -192,23 +195,32 @@ impl Messages<'_> {
         }
     }
 
-    /// Moves the restored messages whose expiry is among `ends`, and stores them again. Spec DRV-47.
+    /// Moves the restored messages whose expiry is among `ends`. Without `ends`, it moves those whose life must not
+    /// grow. Spec DRV-47.
     #[cfg(feature = "open")]
     pub(crate) fn redate(
         &mut self,
         cx: &mut Context<'_>,
-        ends: &core::ops::Range<u64>,
+        contacts: &session::Contacts<'_>,
+        ends: Option<&core::ops::Range<u64>>,
         by: i64,
         mut on_outdated: impl FnMut(&mut Context<'_>, MessageId),
     ) {
         let mut next = self.outbox.oldest();
         while let Some(idx) = next {
             next = self.outbox.after(idx);
-            let is_misdated =
-                |it: &&mut Message| it.position.is_restored() && ends.contains(&it.expiry.into());
-            let Some(message) = self.outbox.get_mut(idx).filter(is_misdated) else {
+            let message = self.outbox.get_mut(idx);
+            let Some(message) = message.filter(|message| message.position.is_restored()) else {
                 continue;
             };
+            let limited = message.limited_step(contacts, by);
+            let is_misdated = ends.map_or(limited.is_some(), |ends| {
+                ends.contains(&message.expiry.into())
+            });
+            let by = limited.unwrap_or(by);
+            if !is_misdated || by == 0 {
+                continue;
+            }
             // A new envelope may have to wait for a key, and the next run would not know of the error.
             message.version = message.version.wrapping_add(1);
             message.step(PhaseEvent::RecordChanged);
@@ -239,7 +251,10 @@ impl Messages<'_> {
         if message.is_sealed() {
             // The old expiry is sealed into its envelope. Without attempts left, it gets a new one.
             message.attempt = MAX_ATTEMPT + 1;
-        } else if Message::is_stored(message.purpose, cx.config) {
+        }
+        // A new envelope would be stored too, but it may have to wait, and the next run must not find a longer life.
+        let must_store = !message.is_sealed() || message.life.is_chosen();
+        if must_store && Message::is_stored(message.purpose, cx.config) {
             message.version = message.version.wrapping_add(1);
             message.step(PhaseEvent::RecordChanged);
         }

@@ -1,6 +1,6 @@
 //! Messages of this node, from acceptance to proof. Spec: delivery, "States".
 
-use super::{Evidence, Messages, OnPort, Phase};
+use super::{Evidence, Life, Messages, OnPort, Phase};
 use crate::api::{MessageState, Policy};
 use crate::bounded::{Chain, Idx};
 use crate::config::{MAX_LIFE, Settings};
@@ -104,6 +104,7 @@ pub(crate) struct Message {
     pub(crate) class: Class,
     pub(crate) trace: bool,
     pub(crate) expiry: u32,
+    pub(crate) life: IfHeap<Life>,
     pub(crate) issued: IfHeap<crate::session::Issued>,
     /// The attempt the next transmission carries.
     pub(crate) attempt: u8,

@@ -1,6 +1,6 @@
 //! Messages on durable storage. Spec: driver, "Records".
 
-use super::{DecryptedEntry, InboxEntry, Message, OnPort, Purpose};
+use super::{DecryptedEntry, InboxEntry, Life, Message, OnPort, Purpose};
 use crate::api::Policy;
 use crate::bounded::Pool;
 use crate::crypto::Key;
@@ -27,6 +27,19 @@ const POLICY_SHIFT: u8 = 2;
 const WAS_CLASSICAL: u8 = 1 << 4;
 /// The next bit says that the time of issue follows the port.
 const HAS_ISSUED: u8 = 1 << 5;
+/// The last two say that the application has chosen the lifetime, and that this may be over. Spec CON-29, CON-30.
+const LIFE_IS_CHOSEN: u8 = 1 << 6;
+const LIFE_IS_IN_DOUBT: u8 = 1 << 7;
+
+fn life_bits(message: &Message) -> u8 {
+    if message.is_life_in_doubt() {
+        LIFE_IS_CHOSEN | LIFE_IS_IN_DOUBT
+    } else if message.life.is_chosen() {
+        LIFE_IS_CHOSEN
+    } else {
+        0
+    }
+}
 
 fn cover_bits(cover: IfHeap<Cover>) -> u8 {
     let Some(&Cover {
@@ -67,7 +80,7 @@ pub(crate) fn write_message(
     let sid = message.session.unwrap_or(Sid([0; 4]));
     let issued = message.issued.get().filter(|it| **it != Issued::UNKNOWN);
     let class = message.class as u8 | cover_bits(message.cover) | issued.map_or(0, |_| HAS_ISSUED);
-    w.put(&[purpose, class, u8::from(message.trace)])?;
+    w.put(&[purpose, class | life_bits(message), u8::from(message.trace)])?;
     w.put(&message.expiry.to_le_bytes())?
         .put(&message.secret.0)?
         .put(&sid.0)?;
@@ -112,6 +125,7 @@ pub(crate) struct RestoredMessage<'a> {
     pub(crate) class: Class,
     pub(crate) trace: bool,
     pub(crate) expiry: u32,
+    pub(crate) life: IfHeap<Life>,
     pub(crate) issued: Issued,
     pub(crate) secret: Secret,
     pub(crate) session: Option<Sid>,
@@ -166,6 +180,11 @@ pub(crate) fn read_message(bytes: &[u8]) -> Option<RestoredMessage<'_>> {
         cover: IfHeap::new(cover_of(class_bits)),
         trace,
         expiry,
+        life: IfHeap::restored(
+            class_bits & LIFE_IS_CHOSEN != 0,
+            class_bits & LIFE_IS_IN_DOUBT != 0,
+            expiry,
+        ),
         issued,
         secret,
         session,

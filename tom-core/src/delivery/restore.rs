@@ -64,6 +64,7 @@ impl Messages<'_> {
             class: restored.class,
             trace: restored.trace,
             expiry: restored.expiry,
+            life: restored.life,
             issued: IfHeap::new(restored.issued),
             // Relays may remember any of its attempts, so it needs a new envelope.
             attempt: if held { 0 } else { MAX_ATTEMPT + 1 },

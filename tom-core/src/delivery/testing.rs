@@ -75,6 +75,7 @@ pub(super) fn message(n: u8) -> Message {
         version: 0,
         accepted: now(0),
         attempts: Transmissions::default(),
+        life: crate::flow::IfHeap::default(),
         position: crate::flow::IfHeap::default(),
         port: super::OnPort::default(),
     }

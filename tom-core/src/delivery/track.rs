@@ -1,7 +1,7 @@
 //! The outbox entry of a message that is sealed, or sealed again. Spec: session, "Sealing again".
 
 use super::outbox::OutLink;
-use super::{Message, Messages, OnPort, Phase, Proof, Purpose};
+use super::{Life, Message, Messages, OnPort, Phase, Proof, Purpose};
 use crate::api::MessageState;
 use crate::bounded::Idx;
 use crate::context::{Context, Fault, full};
@@ -54,6 +54,7 @@ impl Messages<'_> {
             class: request.class,
             trace: request.trace,
             expiry: request.expiry,
+            life: carried.life,
             issued: request.issued,
             attempt: 0,
             sends: carried.sends,
@@ -211,6 +212,7 @@ impl Messages<'_> {
             attempts: core::mem::take(&mut old.attempts),
             position: old.position,
             port: old.port,
+            life: old.life,
         };
         let proof = Proof::of(old, old.reference, old.secret);
         let was_sealed = old.is_sealed();
@@ -271,6 +273,7 @@ pub(crate) struct Carried {
     attempts: Transmissions,
     position: IfHeap<Position>,
     port: OnPort,
+    life: IfHeap<Life>,
 }
 
 impl Carried {
@@ -288,6 +291,7 @@ impl Carried {
             attempts: Transmissions::default(),
             position: IfHeap::default(),
             port: OnPort::default(),
+            life: IfHeap::default(),
         }
     }
 }

@@ -76,6 +76,18 @@ pub(super) fn wake<K, C>(world: &mut World<'_, K, C>, to: Lane) {
     }
 }
 
+/// Lets the others pass a message whose chosen life may be over. `None`: it is no such message. Spec CON-30.
+#[inline]
+pub(super) fn holds_doubted_life<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> Option<()> {
+    let message = world.delivery.outbox.get(idx);
+    let lane = message.filter(|it| it.is_life_in_doubt())?.lane();
+    let now = world.cx.now;
+    if let Some(mut queue) = queue(world, lane) {
+        queue.exempt(now, idx);
+    }
+    Some(())
+}
+
 /// Holds back a command that has expired, or while another leads. Returns whether it must not leave. Spec DEV-2.
 #[inline]
 pub(super) fn holds_command<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> Option<bool> {

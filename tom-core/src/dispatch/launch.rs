@@ -171,6 +171,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return;
         }
         if self.earlier_than(idx).is_some()
+            || cfg!(feature = "heap") && flow::holds_doubted_life(self, idx).is_some()
             || cfg!(feature = "heap") && flow::holds_command(self, idx) == Some(true)
         {
             return self.delivery.wake_at(&self.cx, idx, MAX_LIFE);

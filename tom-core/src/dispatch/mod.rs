@@ -180,6 +180,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             | Command::Resume(..)
             | Command::ExpectPauses(_)
             | Command::Dialling(_)
+            | Command::MayShareClock(_)
             | Command::Gossip(_)
             | Command::SetAnchor(_)
             | Command::ReadAnchor(_)

@@ -6,7 +6,7 @@ use super::flow::{must_hold, reserve_counters};
 #[cfg(feature = "open")]
 use super::open::withdraw::Withdrawals;
 use super::post::Post;
-use crate::api::{Outgoing, Policy};
+use crate::api::{Dating, Outgoing, Policy};
 use crate::bounded::{BLOCK, Idx};
 use crate::concern::Inputs;
 use crate::context::{Fault, Step, full};
@@ -57,7 +57,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             },
         };
         let id = send.id.filter(|_| cfg!(feature = "heap"));
-        let id = self.post_as(post, id, port, IfHeap::new(send.policy))?;
+        let dating = IfHeap::new(send.dating.unwrap_or(Dating {
+            is_chosen: send.lifetime.is_some(),
+            is_of_earlier_run: false,
+        }));
+        let id = self.post_as(post, id, port, IfHeap::new(send.policy), dating)?;
         self.cx.stats.sent += u64::from(!port.has(PortHeader::LIVE));
         Ok(id)
     }
@@ -91,7 +95,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     #[inline(always)]
     pub(super) fn post(&mut self, post: Post<'_>) -> Result<MessageId, Fault> {
-        self.post_as(post, None, OnPort::default(), IfHeap::default())
+        let (wanted, dating) = Default::default();
+        self.post_as(post, None, OnPort::default(), wanted, dating)
     }
 
     /// Accepts a message. All room is checked first, so that a refusal changes nothing.
@@ -101,6 +106,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         id: Option<&MessageId>,
         port: OnPort,
         wanted: IfHeap<Option<Policy>>,
+        dating: IfHeap<Dating>,
     ) -> Result<MessageId, Fault> {
         let expiry = post.check(&self.cx, &self.session, &self.delivery, port)?;
         let chosen = post.purpose == Purpose::Application;
@@ -168,11 +174,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             None,
         )?;
         let id = id.copied().unwrap_or(envelope_id);
-        if cfg!(feature = "heap")
+        if let Some(&dating) = dating.get()
             && let Some(message) = self.delivery.outbox.get_mut(idx)
         {
             message.id = id;
             message.port = port;
+            message.life = IfHeap::dated(dating, expiry);
             self.delivery.add_alias(id, envelope_id.reference());
         }
         self.queue_behind_earlier(idx);

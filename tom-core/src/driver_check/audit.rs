@@ -199,6 +199,7 @@ impl History {
                 | Command::Deposit
                 | Command::Resume(..)
                 | Command::Dialling(_)
+                | Command::MayShareClock(_)
                 | Command::Spare(_)
                 | Command::ExpectPauses(_),
             )
@@ -333,6 +334,7 @@ fn offer(input: &Input<'_>) -> Offer {
             | Command::Deposit
             | Command::Resume(..)
             | Command::Dialling(_)
+            | Command::MayShareClock(_)
             | Command::Spare(_)
             | Command::ExpectPauses(_),
         )

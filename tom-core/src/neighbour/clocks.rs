@@ -26,6 +26,20 @@ pub(crate) struct Clocks;
 pub(crate) struct LinkState {
     /// What the peer's own clock shows at our monotonic zero.
     own_clock_base: u32,
+    /// Whether the peer may run on this machine.
+    pub(crate) may_be_shared: bool,
+}
+
+/// What a neighbour's own clock shows at our monotonic zero, if it has told.
+fn clock_of(link: &Link) -> Option<u32> {
+    (link.told >= Told::Clock).then_some(link.open.clocks.own_clock_base)
+}
+
+/// The same, unless that may be this node's own clock. A carrier can lead to another process, but a gateway has
+/// compared its clock with those of the network. Spec CON-31.
+fn other_clock_of(link: &Link) -> Option<u32> {
+    let may_be_shared = link.open.clocks.may_be_shared || link.is_spare() && !link.is_gateway();
+    clock_of(link).filter(|_| !may_be_shared)
 }
 
 /// What HELLO says of the driver's clock.
@@ -98,10 +112,7 @@ pub(crate) fn has_witness(cx: &Context<'_>) -> bool {
     let used_base = unix.wrapping_sub(cx.now.as_secs()) as u32;
     let is_near =
         |base: &u32| u64::from(base.wrapping_sub(used_base).cast_signed().unsigned_abs()) <= slack;
-    let others = voices(&cx.out, |link| {
-        let clock = (link.told >= Told::Clock).then_some(link.open.clocks.own_clock_base);
-        clock.filter(is_near)
-    });
+    let others = voices(&cx.out, |link| other_clock_of(link).filter(is_near));
     let own = cx
         .clock
         .own(cx.now)
@@ -153,8 +164,14 @@ pub(crate) fn greet_all(cx: &mut Context<'_>) {
 /// times that neighbours use break a tie. A single neighbour is believed only if this node dialled
 /// it, or as its gateway. Also returns whether several neighbours took part. Spec CON-15.
 fn checked_clock_base(out: &Egress<'_>, own: u32, slack: u32) -> Option<(u32, bool)> {
+    // The nodes of one machine must not outvote another. Without one, they still have to agree on a time.
+    let knows_other_clock = out.links.any(|link| other_clock_of(link).is_some());
     let voices = voices(out, |link| {
-        (link.told >= Told::Clock).then_some(link.open.clocks.own_clock_base)
+        if knows_other_clock {
+            other_clock_of(link)
+        } else {
+            clock_of(link)
+        }
     });
     if let [(only, _)] = voices.as_slice() {
         let mut links = out.links.iter().map(|(_, link)| link);

@@ -13,6 +13,8 @@ use crate::wire::Reader;
 
 /// How often the record is written. An older one only delays deletions until a neighbour confirms the time.
 const WRITE_AGAIN: Span = Span::from_secs(3_600);
+/// The same while messages with a chosen life are written, which need the time of their run. Spec CON-30.
+const WRITE_AGAIN_FOR_CHOSEN_LIFE: Span = Span::from_secs(60);
 
 /// What a run leaves for the next.
 #[derive(Clone, Copy, Debug)]
@@ -30,7 +32,8 @@ struct Reading {
 /// The restored messages whose expiry is among `ends` were dated by a wrong clock, and move by `secs`.
 #[derive(Debug)]
 pub(super) struct Redating {
-    pub(super) ends: Range<u64>,
+    /// `None` selects those whose life must not grow.
+    pub(super) ends: Option<Range<u64>>,
     pub(super) secs: i64,
 }
 
@@ -122,9 +125,23 @@ impl LastRun {
         (was_behind && last.confirmed <= time.plus(skew)).then_some(())?;
         let last_possible = last.time.plus(WRITE_AGAIN).plus(MAX_LIFE);
         Some(Redating {
-            ends: 0..last.confirmed.min(last_possible).as_secs(),
+            ends: Some(0..last.confirmed.min(last_possible).as_secs()),
             secs: (last.confirmed.as_secs() - last.time.as_secs()).cast_signed(),
         })
+    }
+
+    /// The step back that the core has not seen, if `time` is before that of the last run. Spec CON-30.
+    pub(super) fn gone_back(&self, time: UnixTime, skew: Span) -> Option<Redating> {
+        let last = self.stored.filter(|last| time.plus(skew) < last.time)?;
+        Some(Redating {
+            ends: None,
+            secs: -(last.time.as_secs() - time.as_secs()).cast_signed(),
+        })
+    }
+
+    pub(super) fn note_chosen_life(&mut self, now: Instant) {
+        self.written
+            .take_if(|(at, _)| now.since(*at) >= WRITE_AGAIN_FOR_CHOSEN_LIFE);
     }
 
     /// The messages of an earlier run whose clock was ahead. Call it when `time` is confirmed.
@@ -136,7 +153,7 @@ impl LastRun {
     ) -> Option<Redating> {
         let latest = self.latest.take().filter(|it| time.plus(skew) < *it)?;
         Some(Redating {
-            ends: time.plus(MAX_LIFE).as_secs()..u64::MAX,
+            ends: Some(time.plus(MAX_LIFE).as_secs()..u64::MAX),
             secs: -(latest.plus(uptime).as_secs() - time.as_secs()).cast_signed(),
         })
     }

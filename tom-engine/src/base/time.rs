@@ -1,16 +1,18 @@
 //! Wall time: what the driver's clock shows, and the corrected time that the node uses.
 
-use tom_core::identity::{Keys, PublicKey};
+use tom_core::identity::Keys;
 use tom_core::report::Unconfirmed;
 use tom_core::time::{Instant, Span, UnixTime};
 
 use super::Base;
 use super::last_run::Redating;
 use crate::store_key::{BadRecord, Kind};
-use crate::{Output, StoreKey};
+use crate::{Message, Output, StoreKey};
 
 /// A jump of up to this many seconds is rounding or drift.
 const MAX_DRIFT_SECS: u64 = 3;
+/// A message that arrives with less left of its life may have had a short one, or may have waited for nearly a day.
+const SHORT_LIFE: Span = Span::from_secs(3_600);
 
 /// Wall time less monotonic time, in seconds.
 const fn offset(now: Instant, unix_ms: u64) -> i64 {
@@ -88,17 +90,27 @@ impl<K: Keys> Base<K> {
         }
     }
 
-    /// Gives their lifetime back to the messages of a last run whose clock was behind. Call it once all are restored.
+    /// Moves the messages of a last run whose clock differed from this one's. Call it once all are restored.
     /// Spec DRV-47.
     pub(crate) fn redate_restored(&mut self) {
         let skew = self.node.settings().skew;
         let redating = self.last_run.dated_too_early(self.time(), skew);
         self.redate(redating);
+        self.redate(self.last_run.gone_back(self.time(), skew));
+    }
+
+    pub(crate) fn is_behind_last_run(&self) -> bool {
+        let skew = self.node.settings().skew;
+        self.last_run.gone_back(self.time(), skew).is_some()
+    }
+
+    pub(crate) fn note_chosen_life(&mut self) {
+        self.last_run.note_chosen_life(self.now);
     }
 
     fn redate(&mut self, redating: Option<Redating>) {
         if let Some(Redating { ends, secs }) = redating.filter(|_| self.wall_offset.is_some()) {
-            self.node.redate_messages(&ends, secs);
+            self.node.redate_messages(ends.as_ref(), secs);
             self.wake();
         }
     }
@@ -146,14 +158,20 @@ impl<K: Keys> Base<K> {
         }
     }
 
-    /// When a message with this expiry was written. Most messages live for as long as they can.
-    /// Those of a small device seldom do, and it sends them at once.
-    pub(crate) fn written(&mut self, from: &PublicKey, ends: UnixTime) -> UnixTime {
-        if self.node.is_small_device(from) {
-            return ends.min(self.time());
-        }
-        let lifetime = self.node.settings().max_lifetime().as_secs();
-        UnixTime::from_secs(ends.as_secs().saturating_sub(lifetime)).min(self.time())
+    /// Works out when a message was written, which only its expiry tells. Its `written` is its arrival until then.
+    pub(crate) fn date(&mut self, message: &mut Message) {
+        let arrived = message.written.min(message.ends);
+        let settings = self.node.settings();
+        let has_default_life = message.ends > arrived.plus(SHORT_LIFE).plus(settings.skew);
+        let lifetime = settings.max_lifetime().as_secs();
+        // The messages of a small device seldom have it, and it sends them at once.
+        let is_sent_at_once = self.node.is_small_device(&message.from);
+        message.is_written_known = is_sent_at_once || has_default_life;
+        message.written = if has_default_life && !is_sent_at_once {
+            UnixTime::from_secs(message.ends.as_secs().saturating_sub(lifetime)).min(arrived)
+        } else {
+            arrived
+        };
     }
 
     /// Call it once the core has had the clock, which it may correct.

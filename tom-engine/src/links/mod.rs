@@ -299,6 +299,15 @@ impl<K: Keys> Network<K> {
         }
     }
 
+    /// A link without an address may be a pipe or a Unix socket. Spec CON-31.
+    pub(crate) fn may_be_on_this_machine(&self, link: &Link) -> bool {
+        let ip = link.remote.ip().to_canonical();
+        ip.is_loopback()
+            || !link.has_address()
+            || self.links.interfaces.contains(&ip)
+            || self.candidates().iter().any(|own| own.ip() == ip)
+    }
+
     /// Redials a neighbour that may not find this node where it is now.
     fn neighbour_cut_off(&mut self, base: &mut Base<K>, link: &Link) {
         // A kept peer is redialled anyway, but only at the addresses that were given.

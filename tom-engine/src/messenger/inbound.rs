@@ -49,7 +49,7 @@ impl<K: Keys> Inbound<'_, K> {
         if !message.in_session {
             self.records.note_zero_rtt(message.id);
         }
-        let version = self.restored.take_version(&message.id.to_bytes());
+        let (version, age) = self.restored.take_version(&message.id.to_bytes()).unzip();
         if self.records.is_redelivery(message.id) {
             return;
         }
@@ -59,7 +59,7 @@ impl<K: Keys> Inbound<'_, K> {
         let ends = base.node.end_of(message.id).unwrap_or(time);
         let left = Span::from_secs(ends.as_secs().saturating_sub(time.as_secs()));
         let trace = Trace::parse(message.declared_path);
-        let arrived = Message {
+        let mut arrived = Message {
             id: message.id,
             from: message.from,
             port: Port(header.port),
@@ -69,12 +69,16 @@ impl<K: Keys> Inbound<'_, K> {
             class: message.class,
             neighbour: message.neighbour,
             relays: trace.map_or(Vec::new(), |trace| trace.entries().collect()),
-            written: base.written(&message.from, ends),
+            written: UnixTime::from_secs(
+                time.as_secs().saturating_sub(age.map_or(0, Span::as_secs)),
+            ),
+            is_written_known: false,
             ends,
             expiry: base.now.plus(left),
             late: false,
             restored: version.is_some(),
         };
+        base.date(&mut arrived);
         if arrived.restored {
             let age = Span::from_secs(time.as_secs().saturating_sub(arrived.written.as_secs()));
             self.charge_restored(&arrived.from, arrived.port, age);
@@ -181,7 +185,7 @@ impl<K: Keys> Inbound<'_, K> {
             Loaded::NotAskedFor => {}
             Loaded::Lost => return Err(BadRecord),
             Loaded::Message(mut message) => {
-                message.written = self.base.written(&message.from, message.ends);
+                self.base.date(&mut message);
                 self.arrivals
                     .note_read_back(self.base.now, on_port(message.port, message.id));
                 self.hand_over(message);
@@ -213,7 +217,7 @@ impl<K: Keys> Inbound<'_, K> {
     ) -> Result<(), BadRecord> {
         let now = self.base.now;
         let spool = self.spool.get_mut().ok_or(BadRecord)?;
-        let (from, port) = spool.restore_incoming(now, id, version, head)?;
+        let (from, port) = spool.restore_incoming(now, id, version, head, age)?;
         self.charge_restored(&from, port, age);
         // The core may have it too.
         if self.records.note_spooled(id, self.base.time()) {

@@ -123,6 +123,9 @@ impl<K: Keys> Messenger<K> {
             // Its handshake has kept the NAT open.
             announce_dial(&mut self.base, &link.peer);
         }
+        if has_room && self.network.may_be_on_this_machine(link) {
+            let _is_a_known_link = self.command(core_api::Command::MayShareClock(id));
+        }
         // Either end may be behind Tor. Spec RNG-31.
         let may_pause = link.transport == crate::TransportKind::Tcp || self.network.is_proxied;
         if has_room && may_pause && self.base.node.settings().open.is_some() {

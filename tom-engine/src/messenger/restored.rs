@@ -3,6 +3,8 @@
 
 use alloc::vec::Vec;
 
+use tom_core::time::Span;
+
 use super::confirmed::Mark;
 use crate::Message;
 use crate::sorted::SortedMap;
@@ -18,7 +20,8 @@ pub(super) struct Arrival {
 #[derive(Debug, Default)]
 pub(super) struct RestoredInbox {
     /// The versions of the records that the core has taken but not delivered yet. They grow in the order of arrival.
-    versions: SortedMap<[u8; 16], u32>,
+    /// Each has the record's age.
+    versions: SortedMap<[u8; 16], (u32, Span)>,
     /// By version. Those with the same one stay as they came.
     waiting: SortedMap<(u32, usize), Arrival>,
     /// Of messages that have not been delivered yet. These records come first.
@@ -26,12 +29,12 @@ pub(super) struct RestoredInbox {
 }
 
 impl RestoredInbox {
-    pub(super) fn note_record(&mut self, id: [u8; 16], version: u32) {
-        self.versions.insert(id, version);
+    pub(super) fn note_record(&mut self, id: [u8; 16], version: u32, age: Span) {
+        self.versions.insert(id, (version, age));
     }
 
-    /// Returns the version of a message's record if it was read back.
-    pub(super) fn take_version(&mut self, id: &[u8; 16]) -> Option<u32> {
+    /// Returns the version and the age of a message's record if it was read back.
+    pub(super) fn take_version(&mut self, id: &[u8; 16]) -> Option<(u32, Span)> {
         self.versions.remove(id)
     }
 

@@ -127,6 +127,9 @@ impl<K: Keys> Messenger<K> {
             }
         };
         self.outbox.on_accepted(party, id);
+        if message.lifetime.is_some() {
+            self.base.note_chosen_life();
+        }
         if let Some(skip) = skip.flatten() {
             let notice = Command::ReportSkip(message.to, skip.to_notice(port));
             let _only_saves_a_wait = self.command(notice);

@@ -97,14 +97,18 @@ impl<K: Keys> Messenger<K> {
 
     /// Gives the first message of a queue to the core. Returns whether it has gone.
     fn move_to_core(&mut self, queue: usize) -> bool {
-        let now = self.base.now;
-        let Some(first) = self
+        let clock = Clock::of(&self.base);
+        let now = clock.now;
+        let Some(mut first) = self
             .spool
             .get_mut()
-            .and_then(|spool| spool.take_first(now, queue))
+            .and_then(|spool| spool.take_first(clock, queue))
         else {
             return false;
         };
+        if first.dating.is_of_earlier_run && self.base.node.is_small_device(&first.to) {
+            first.keep_stored_expiry(clock);
+        }
         let result = match first.message() {
             Ok((header, message)) => self.send_to_core(header, message),
             Err(bad) => Err(bad.into()),

@@ -82,7 +82,7 @@ impl<K: Keys> Messenger<K> {
             self.outbox.on_restored(&mut self.base, MessageId(id), age);
         }
         if kind == RecordKind::Inbox {
-            self.restored.note_record(id, record.version);
+            self.restored.note_record(id, record.version, age);
         }
         if let (RecordKind::Session, Some(earlier)) = (kind, &mut self.contacts.earlier) {
             earlier.note_session(record.bytes);

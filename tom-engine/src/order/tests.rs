@@ -24,6 +24,7 @@ fn message(sender: u8, id: MessageId, payload: usize) -> Message {
         neighbour: from,
         relays: Vec::new(),
         written: UnixTime::from_secs(0),
+        is_written_known: true,
         ends: UnixTime::from_secs(0),
         expiry: Instant::ZERO,
         late: false,

@@ -231,9 +231,11 @@ pub struct Message {
     pub neighbour: PublicKey,
     /// The relays that named themselves, if the sender asked for a trace. Nothing verifies this.
     pub relays: Vec<TraceEntry>,
-    /// When the message was written, by the sender's clock. The time is too early if the sender shortened the lifetime.
-    /// For a small device it is the time of arrival. If the message has waited in the store, it may be as late as `ends`.
+    /// When the message was written, by the sender's clock. It is the time of arrival for a small device, and if the
+    /// time is not known. It is too early if the sender chose a lifetime of over an hour.
     pub written: UnixTime,
+    /// False if the message arrived in the last hour of its life. Its expiry then does not tell when it was written.
+    pub is_written_known: bool,
     /// When the message expires, by the sender's clock.
     pub ends: UnixTime,
     /// When the message expires on the monotonic clock, since this machine's wall clock may be wrong.

@@ -2,9 +2,9 @@
 
 use alloc::vec::Vec;
 
-use tom_core::api::{DeliveryId, Protection};
+use tom_core::api::{Dating, DeliveryId, Protection};
 use tom_core::identity::PublicKey;
-use tom_core::time::{Instant, Span};
+use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::TraceEntry;
 
 use super::queues::{Entry, Queue};
@@ -24,7 +24,7 @@ pub(crate) fn on_port(port: Port, id: DeliveryId) -> DeliveryId {
 }
 
 /// A received message stays until it is confirmed, however old it is.
-const fn entry(id: [u8; 16], version: u32, len: u32, since: Instant) -> Entry {
+fn entry(id: [u8; 16], version: u32, len: u32, since: Instant) -> Entry {
     Entry {
         id,
         version,
@@ -33,6 +33,7 @@ const fn entry(id: [u8; 16], version: u32, len: u32, since: Instant) -> Entry {
         since,
         expiry: since,
         stored_expiry: None,
+        dating: Dating::default(),
         record: None,
         handed_over: false,
     }
@@ -133,10 +134,12 @@ impl Spool {
         id: [u8; 16],
         version: u32,
         head: &[u8],
+        age: Span,
     ) -> Result<(PublicKey, Port), BadRecord> {
         let head = Head::read(head, None).ok_or(BadRecord)?;
-        self.incoming
-            .push(head.party, head.port, entry(id, version, head.len, now));
+        let mut entry = entry(id, version, head.len, now);
+        entry.age = u32::try_from(age.as_secs()).unwrap_or(u32::MAX);
+        self.incoming.push(head.party, head.port, entry);
         self.may_move = true;
         Ok((head.party, head.port))
     }
@@ -166,7 +169,11 @@ impl Spool {
         let queue = &mut self.incoming.queues[at];
         queue.entries[position].handed_over = true;
         match bytes.and_then(|bytes| read_message(clock, delivery_id(id), queue.party, bytes)) {
-            Some(message) => Loaded::Message(message),
+            Some(mut message) => {
+                let age = queue.entries[position].age_at(clock.now).as_secs();
+                message.written = UnixTime::from_secs(clock.time.as_secs().saturating_sub(age));
+                Loaded::Message(message)
+            }
             None => Loaded::Lost,
         }
     }
@@ -233,7 +240,8 @@ fn read_message(clock: Clock, id: DeliveryId, from: PublicKey, record: &[u8]) ->
         class: head.class,
         neighbour: read_key(neighbour, Some(from))?,
         relays,
-        written: head.expiry,
+        written: clock.time,
+        is_written_known: false,
         ends: head.expiry,
         expiry: clock.now.plus(Span::from_secs(left)),
         late: head.flags & LATE != 0,

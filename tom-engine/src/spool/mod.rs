@@ -81,6 +81,8 @@ pub(crate) struct Clock {
     pub(crate) steady_time: UnixTime,
     /// The seconds that only the clock says have passed since the last run.
     pub(crate) unconfirmed: u64,
+    /// Whether the time is before that of the last run.
+    pub(crate) is_behind_last_run: bool,
     /// The longest lifetime of a message.
     pub(crate) longest: Span,
 }
@@ -93,6 +95,7 @@ impl Clock {
             time: base.time(),
             steady_time: base.time_without_jumps(longest),
             unconfirmed: base.unconfirmed_while_off(),
+            is_behind_last_run: base.is_behind_last_run(),
             longest,
         }
     }

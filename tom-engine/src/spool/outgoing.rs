@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use tom_core::api::{Outgoing, Policy};
+use tom_core::api::{Dating, Outgoing, Policy};
 use tom_core::error::{Full, Refusal, TableName};
 use tom_core::identity::PublicKey;
 use tom_core::report::UnsettledMessage;
@@ -12,7 +12,7 @@ use tom_core::wire::{MessageId, Reference};
 use zeroize::Zeroizing;
 
 use super::queues::{ALL_AHEAD_BYTES, Entry};
-use super::record::{ANY_PROTECTION, HYBRID, Head, QUIET, TRACE};
+use super::record::{ANY_PROTECTION, CHOSEN_LIFE, HYBRID, Head, QUIET, TRACE};
 use super::turns::{AFTER_ROOM, AFTER_SWEEP};
 use super::{Clock, Spool};
 use crate::api::RequestError;
@@ -24,6 +24,8 @@ use crate::{Output, Port};
 const SWEEP: Span = Span::from_secs(1);
 /// A queue from which nothing has left for this long has stalled.
 const STALLED: Span = Span::from_secs(2);
+/// A clock that has lost more than this was set back.
+const SET_BACK: Span = Span::from_secs(150);
 
 /// `Prefer` is stored as no policy at all, and so becomes the node's.
 fn policy_flag(policy: Option<Policy>) -> u8 {
@@ -41,10 +43,6 @@ fn policy_of(flags: u8) -> Option<Policy> {
     (flags & ANY_PROTECTION != 0).then_some(Policy::Any)
 }
 
-fn age_of(entry: &Entry, now: Instant) -> Span {
-    Span::from_secs(now.since(entry.since).as_secs() + u64::from(entry.age))
-}
-
 /// For how long a message with this expiry still lives.
 fn life_left(clock: Clock, expiry: UnixTime) -> Span {
     let longest = clock.longest.as_secs();
@@ -59,6 +57,7 @@ fn life_left(clock: Clock, expiry: UnixTime) -> Span {
 }
 
 fn entry(clock: Clock, id: [u8; 16], version: u32, head: Head) -> Entry {
+    let is_chosen = head.flags & CHOSEN_LIFE != 0;
     Entry {
         id,
         version,
@@ -66,15 +65,39 @@ fn entry(clock: Clock, id: [u8; 16], version: u32, head: Head) -> Entry {
         age: 0,
         since: clock.now,
         expiry: clock.now.plus(life_left(clock, head.expiry)),
-        stored_expiry: None,
+        stored_expiry: is_chosen.then_some(head.expiry),
+        dating: Dating {
+            is_chosen,
+            is_of_earlier_run: false,
+        },
         record: None,
         handed_over: false,
     }
 }
 
+/// How long it is until the time reaches an expiry.
+const fn time_until(clock: Clock, expiry: UnixTime) -> Span {
+    Span::from_secs(expiry.as_secs().saturating_sub(clock.time.as_secs()))
+}
+
+/// A record here is never rewritten, so after a step back the next run would find a longer life. Spec CON-29, CON-30.
+fn has_chosen_life_ended(entry: &mut Entry, clock: Clock, stored_expiry: UnixTime) -> bool {
+    let end_by_record = clock.now.plus(time_until(clock, stored_expiry));
+    let is_restored = entry.dating.is_of_earlier_run;
+    if end_by_record > entry.expiry.plus(SET_BACK) || is_restored && clock.is_behind_last_run {
+        entry.expiry = clock.now;
+    } else if is_restored {
+        entry.expiry = entry.expiry.min(end_by_record);
+    }
+    entry.expiry <= clock.now
+}
+
 /// Whether a message has expired for certain. Until the time is confirmed, a restored one follows each correction.
 fn has_expired(entry: &mut Entry, clock: Clock) -> bool {
     if let Some(expiry) = entry.stored_expiry {
+        if entry.dating.is_chosen {
+            return has_chosen_life_ended(entry, clock, expiry);
+        }
         entry.expiry = clock.now.plus(life_left(clock, expiry));
         let may_live = clock.time.as_secs() < expiry.as_secs().saturating_add(clock.unconfirmed);
         if clock.unconfirmed > 0 && may_live {
@@ -95,11 +118,19 @@ pub(crate) struct First {
     pub(crate) id: MessageId,
     pub(crate) age: Span,
     pub(crate) to: PublicKey,
+    pub(crate) dating: Dating,
     left: Span,
     record: Zeroizing<Vec<u8>>,
 }
 
 impl First {
+    /// Takes back what its life has gained by steps of the time. Spec CON-29.
+    pub(crate) fn keep_stored_expiry(&mut self, clock: Clock) {
+        if let Some(head) = Head::read(&self.record, Some(self.to)) {
+            self.left = self.left.min(time_until(clock, head.expiry));
+        }
+    }
+
     pub(crate) fn message(&self) -> Result<(PortHeader, Outgoing<'_>), BadRecord> {
         let (head, _, payload) = Head::split(&self.record, self.to).ok_or(BadRecord)?;
         let mut message = Outgoing::new(head.party, payload)
@@ -108,6 +139,7 @@ impl First {
             .trace(head.flags & TRACE != 0)
             .policy(policy_of(head.flags));
         message.id = Some(&self.id);
+        message.dating = Some(self.dating);
         let flags = if head.flags & QUIET == 0 {
             0
         } else {
@@ -152,13 +184,14 @@ impl Spool {
         } else {
             0
         };
+        let chosen_life = message.lifetime.map_or(0, |_| CHOSEN_LIFE);
         let head = Head {
             party: message.to,
             port: Port(header.port),
             expiry: clock.time.plus(message.lifetime.unwrap_or(clock.longest)),
             len: message.payload.len() as u32,
             class: message.class,
-            flags: trace | quiet | policy_flag(message.policy),
+            flags: trace | quiet | chosen_life | policy_flag(message.policy),
         };
         let version = self.outgoing.next_version(&head.party, head.port);
         outputs.push(Output::Store {
@@ -187,11 +220,12 @@ impl Spool {
         age: Span,
     ) -> Result<Port, BadRecord> {
         let head = Head::read(head, None).ok_or(BadRecord)?;
-        let entry = Entry {
-            age: u32::try_from(age.as_secs()).unwrap_or(u32::MAX),
-            stored_expiry: (clock.unconfirmed > 0).then_some(head.expiry),
-            ..entry(clock, id, version, head)
-        };
+        let mut entry = entry(clock, id, version, head);
+        entry.age = u32::try_from(age.as_secs()).unwrap_or(u32::MAX);
+        entry.dating.is_of_earlier_run = true;
+        if clock.unconfirmed > 0 {
+            entry.stored_expiry = Some(head.expiry);
+        }
         self.push_outgoing(head, entry);
         self.give_turns(AFTER_ROOM);
         Ok(head.port)
@@ -268,17 +302,21 @@ impl Spool {
 
     /// The first message of a queue, if it has been read back. [Put it back](Self::put_back), or
     /// [remove it](Self::remove_first).
-    pub(crate) fn take_first(&mut self, now: Instant, at: usize) -> Option<First> {
+    pub(crate) fn take_first(&mut self, clock: Clock, at: usize) -> Option<First> {
+        let now = clock.now;
         let queue = self.outgoing.queues.get_mut(at)?;
         let first = queue.entries.front_mut()?;
-        if first.stored_expiry.is_some() && first.expiry <= now {
+        // The time may have stepped since the last sweep.
+        let has_ended = first.dating.is_chosen && has_expired(first, clock);
+        if has_ended || first.stored_expiry.is_some() && first.expiry <= now {
             return None;
         }
         Some(First {
             record: first.record.take()?,
             id: MessageId(first.id),
-            age: age_of(first, now),
+            age: first.age_at(now),
             to: queue.party,
+            dating: first.dating,
             left: first.expiry.since(now),
         })
     }
@@ -344,7 +382,7 @@ impl Spool {
     /// The age of a message that waits here.
     pub(crate) fn age_of_outgoing(&self, now: Instant, name: Reference) -> Option<Span> {
         let (at, position) = self.find_outgoing(name)?;
-        Some(age_of(&self.outgoing.queues[at].entries[position], now))
+        Some(self.outgoing.queues[at].entries[position].age_at(now))
     }
 
     pub(crate) fn list_outgoing(
@@ -359,7 +397,7 @@ impl Spool {
                 UnsettledMessage::pending(
                     MessageId(entry.id),
                     queue.party,
-                    age_of(entry, now),
+                    entry.age_at(now),
                     end,
                     entry.len,
                 )

@@ -3,8 +3,9 @@
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
+use tom_core::api::Dating;
 use tom_core::identity::PublicKey;
-use tom_core::time::{Instant, UnixTime};
+use tom_core::time::{Instant, Span, UnixTime};
 use zeroize::Zeroizing;
 
 use super::SpoolLimits;
@@ -35,12 +36,20 @@ pub(super) struct Entry {
     pub(super) age: u32,
     pub(super) since: Instant,
     pub(super) expiry: Instant,
-    /// The expiry in its record, while the time that has passed since the last run is not confirmed. Spec CON-26.
+    /// The expiry in its record, if its life is chosen, or while the time that has passed since the last run is not
+    /// confirmed. Spec CON-26, CON-29.
     pub(super) stored_expiry: Option<UnixTime>,
+    pub(super) dating: Dating,
     /// Its record, once that has been read back.
     pub(super) record: Option<Zeroizing<Vec<u8>>>,
     /// Whether it is a received message that has gone to the application.
     pub(super) handed_over: bool,
+}
+
+impl Entry {
+    pub(super) fn age_at(&self, now: Instant) -> Span {
+        Span::from_secs(now.since(self.since).as_secs() + u64::from(self.age))
+    }
 }
 
 #[derive(Debug)]

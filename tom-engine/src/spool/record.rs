@@ -36,6 +36,8 @@ const HAS_PORT: u8 = 16;
 pub(super) const HYBRID: u8 = 32;
 /// An outgoing message does not wait for a pair key.
 pub(super) const ANY_PROTECTION: u8 = 64;
+/// The application has chosen the lifetime of an outgoing message.
+pub(super) const CHOSEN_LIFE: u8 = 128;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Head {

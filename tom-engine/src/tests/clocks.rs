@@ -297,3 +297,28 @@ fn the_engine_removes_the_records_that_no_run_reads() {
     net.run(3 * HOUR);
     assert_eq!(count(net.host(HOLDER), RecordKind::Custody), 0);
 }
+
+// Covers: CON-31
+#[test]
+fn a_second_node_on_the_same_machine_neither_confirms_its_clock_nor_outvotes_another() {
+    const SECOND: u8 = 4;
+    for at in [([127, 0, 0, 1], 9), ([198, 51, BEN, 1], 9)].map(SocketAddr::from) {
+        let mut net = with_held_mail();
+        // Until its links have ended.
+        net.run(120);
+        let out_of_reach = net.hosts.remove(&HOLDER).unwrap();
+        start_ahead(&mut net, BEN, 3 * DAY);
+        net.clock_error_s = (3 * DAY).cast_signed();
+        net.start_at(SECOND, at, Settings::default(), Config::default());
+        net.clock_error_s = 0;
+        net.keep(SECOND, BEN);
+        net.run(60);
+        assert!(net.is_linked(BEN, SECOND));
+        let engine = &net.host(BEN).engine;
+        assert!(engine.confirmed_time().plus(Span::from_secs(2 * DAY)) < engine.time());
+
+        net.hosts.insert(HOLDER, out_of_reach);
+        net.keep(BEN, HOLDER);
+        assert_ben_reads_it(&mut net);
+    }
+}

@@ -9,6 +9,7 @@ mod guests;
 mod handled;
 mod joining;
 mod kinds;
+mod lives;
 mod long_messages;
 mod mail;
 #[path = "../../../tom-core/tests/network.rs"]

@@ -3,11 +3,12 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use tom_core::api::LinkId;
+use tom_core::api::{Command, LinkId};
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span};
 
 use super::channels::Stage;
+use super::dials::is_loopback;
 use super::{Order, Report, Tab, UNKNOWN};
 use crate::noise::{NoiseStream, StreamError};
 use crate::{Link, LinkEvent, Transmit, TransportKind};
@@ -153,6 +154,7 @@ impl<K: Keys + Clone> Tab<K> {
         }
         carrier.is_up = true;
         let remote = carrier.place.parse().unwrap_or(UNKNOWN);
+        let is_on_this_machine = is_loopback(&carrier.place);
         let link = Link::new(peer, remote, true, carrier.kind, MTU);
         self.dials.end(&peer);
         for other in self.carriers_where(|carrier| carrier.peer == peer) {
@@ -161,6 +163,10 @@ impl<K: Keys + Clone> Tab<K> {
             }
         }
         self.engine.link_event(self.now(), LinkEvent::Up(id, link));
+        // The engine does not see a name such as `localhost`. Spec CON-31.
+        if is_on_this_machine {
+            let _may_have_had_no_room = self.engine.messenger.command(Command::MayShareClock(id));
+        }
     }
 
     pub(super) fn carriers_where(&self, holds: impl Fn(&Carrier<K>) -> bool) -> Vec<LinkId> {

@@ -54,7 +54,7 @@ fn is_private(place: &str) -> bool {
     addr.is_ok_and(|addr| !AddressKind::of(addr.ip()).is_public())
 }
 
-fn is_loopback(place: &str) -> bool {
+pub(super) fn is_loopback(place: &str) -> bool {
     let addr = place.parse::<SocketAddr>();
     addr.is_ok_and(|addr| addr.ip().is_loopback()) || place.starts_with("localhost:")
 }

@@ -56,7 +56,10 @@ export interface Heading {
   late: boolean;
   /** `hybrid` if the message would stay secret against a quantum computer. */
   protection: "classical" | "hybrid";
-  /** When the message was written, by the sender's clock, in Unix seconds. */
+  /**
+   * When the message was written, by the sender's clock, in Unix seconds. It is the time of arrival for a small device,
+   * and if less than an hour of the message's life was left then.
+   */
   written: number;
   /** The neighbour that the message came from: the sender itself, or a relay. */
   neighbour: string;

@@ -95,8 +95,9 @@ impl MessageAnswers {
             last.take_if(|(known, _)| *known != key);
             last.get_or_insert_with(|| (key, key.to_string())).1.clone()
         }
-        // The send time is known only for the default lifetime, and a trace has a shorter one.
-        let written = (!message.bytes.is_empty()).then_some(message.written);
+        // A trace has a shorter lifetime than the default, however long.
+        let is_known = message.is_written_known && !message.bytes.is_empty();
+        let written = is_known.then_some(message.written);
         let written = written.and_then(|time| jiff::Timestamp::try_from(time).ok());
         let [from, neighbour] = &mut self.0;
         let message = answers::Message {

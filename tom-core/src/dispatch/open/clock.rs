@@ -2,8 +2,10 @@
 
 use core::ops::Range;
 
+use crate::api::Command;
 use crate::clock::Unconfirmed;
 use crate::concern::Inputs;
+use crate::context::Step;
 use crate::crypto::Suite;
 use crate::delivery::ClockStep;
 use crate::dispatch::World;
@@ -22,6 +24,15 @@ const ROUNDING_SECS: u64 = 2;
 const LATEST_TICK: Span = Span::from_secs(10);
 
 impl<K: Keys, C: Suite> Inputs<World<'_, K, C>> for Clocks {
+    fn command(world: &mut World<'_, K, C>, command: &Command<'_>) -> Option<Step> {
+        let &Command::MayShareClock(link) = command else {
+            return None;
+        };
+        let out = &mut world.cx.out;
+        out.link_mut(out.find(link)?)?.open.clocks.may_be_shared = true;
+        Some(Ok(None))
+    }
+
     fn on_clock_fed(world: &mut World<'_, K, C>) {
         let lately = world.cx.clock.stepped_lately(world.cx.now);
         if !world.check_clock() && lately {
@@ -53,8 +64,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     /// Spec DRV-47.
-    pub(crate) fn redate_messages(&mut self, ends: &Range<u64>, by: i64) {
-        self.delivery.redate(&mut self.cx, ends, by, |cx, id| {
+    pub(crate) fn redate_messages(&mut self, ends: Option<&Range<u64>>, by: i64) {
+        let (cx, contacts) = (&mut self.cx, &self.session.contacts);
+        self.delivery.redate(cx, contacts, ends, by, |cx, id| {
             if let Some(mut custody) = self.open.custody() {
                 custody.withdraw(cx, id);
             }
@@ -100,7 +112,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         let taken_back = self.cx.clock.note_step(self.cx.now, by);
         let step = ClockStep { by, taken_back };
-        self.delivery.shift_expiries(&mut self.cx, step, |cx, id| {
+        let (cx, contacts) = (&mut self.cx, &self.session.contacts);
+        self.delivery.shift_expiries(cx, contacts, step, |cx, id| {
             if let Some(mut custody) = self.open.custody() {
                 custody.withdraw(cx, id);
             }

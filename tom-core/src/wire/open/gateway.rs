@@ -147,6 +147,7 @@ mod tests {
                         && reads["locates"] == it.locates()
                         && reads["only_way"] == it.is_only_way()
                         && reads["only_link"] == it.is_only_link()
+                        && reads["visited"] == it.is_visited()
                 }),
                 "behind" => parse_behind(&body)
                     .map(|it| Some(it.count()) == reads["handles"].as_array().map(Vec::len)),

@@ -420,6 +420,80 @@ fn a_gateways_wrong_time_destroys_no_mail() {
     town.0.run_until(60, |net| net.is_proven(GUEST, id));
 }
 
+// Covers: CON-29
+#[test]
+fn a_gateway_that_corrects_its_guest_prolongs_no_chosen_life() {
+    let mut town = Town::of(0, 10..14);
+    town.add_guest(Way::Line);
+    town.0.run(60);
+    town.prove(GUEST, FRIEND, 60);
+    town.0.wires[0].is_cut = true;
+    let short = Outgoing::new(key(FRIEND), b"short").lifetime(Some(Span::from_secs(200)));
+    let now = town.0.now;
+    town.0.host(GUEST).engine.send(now, short).unwrap();
+    town.0.send(GUEST, FRIEND, b"default");
+    town.0.run(1);
+    town.0.stop(GUEST);
+    town.0.run(900);
+    town.0.wires[0].is_cut = false;
+    town.start_with_clock(GUEST, -900);
+    town.await_mail(FRIEND, b"default", 120);
+    town.0.run(60);
+    assert_eq!(town.0.host(FRIEND).received, [&b"hello"[..], b"default"]);
+}
+
+// Covers: CON-31
+#[test]
+fn the_peer_of_a_carrier_confirms_a_clock_only_as_a_gateway() {
+    for (members, peer, confirms) in [(0..0, SITE, false), (10..13, GATEWAY, true)] {
+        let mut town = Town::of(0, members);
+        town.start(SITE);
+        town.start(GUEST);
+        town.connect(serial(), peer, [GUEST]);
+        town.prove(GUEST, peer, 120);
+        town.0.stop(GUEST);
+        town.0.run(600);
+        town.start(GUEST);
+        town.prove(GUEST, peer, 120);
+        let engine = &town.0.host(GUEST).engine;
+        assert_eq!(engine.confirmed_time() == engine.time(), confirms);
+    }
+}
+
+// Covers: GWY-2, GWY-4
+#[test]
+fn a_guest_with_a_guest_leaves_mail_at_a_node_that_only_a_closed_one_visits() {
+    let start_closed = |town: &mut Town| {
+        let setup = Setup::native();
+        town.0
+            .start(FRIEND, setup.settings.open(None), setup.config);
+        town.0.keep(FRIEND, MEMBERS.start);
+    };
+    let mut town = Town::of(0, 10..11);
+    start_closed(&mut town);
+    for (gateway, guest) in [(MEMBERS.start, SITE), (SITE, GUEST)] {
+        town.start(guest);
+        town.connect(serial(), gateway, [guest]);
+    }
+    town.0.run(60);
+    town.0.stop(FRIEND);
+    town.0.run(120);
+    town.start(SITE);
+    town.0.run(60);
+    let id = town.0.send(SITE, FRIEND, b"later");
+    town.0.send(GUEST, FRIEND, b"from behind");
+    town.0.run(180);
+    town.deposit(GUEST);
+    town.deposit(SITE);
+    town.0.stop(SITE);
+    start_closed(&mut town);
+    town.await_mail(FRIEND, b"later", 180);
+    town.await_mail(FRIEND, b"from behind", 180);
+    town.0.stop(FRIEND);
+    town.start(SITE);
+    town.0.run_until(180, |net| net.is_proven(SITE, id));
+}
+
 // Covers: GWY-2, GWY-3, GWY-10, GWY-11, GWY-12
 #[test]
 fn guests_of_guests_are_reached_to_the_stated_depth() {
