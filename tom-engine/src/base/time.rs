@@ -158,20 +158,18 @@ impl<K: Keys> Base<K> {
         }
     }
 
-    /// Works out when a message was written, which only its expiry tells. Its `written` is its arrival until then.
+    /// Works out when a message was written, which only its expiry tells.
     pub(crate) fn date(&mut self, message: &mut Message) {
-        let arrived = message.written.min(message.ends);
+        let arrived = message.arrived;
         let settings = self.node.settings();
         let has_default_life = message.ends > arrived.plus(SHORT_LIFE).plus(settings.skew);
         let lifetime = settings.max_lifetime().as_secs();
         // The messages of a small device seldom have it, and it sends them at once.
         let is_sent_at_once = self.node.is_small_device(&message.from);
         message.is_written_known = is_sent_at_once || has_default_life;
-        message.written = if has_default_life && !is_sent_at_once {
-            UnixTime::from_secs(message.ends.as_secs().saturating_sub(lifetime)).min(arrived)
-        } else {
-            arrived
-        };
+        let life = if is_sent_at_once { 0 } else { lifetime };
+        message.written =
+            UnixTime::from_secs(message.ends.as_secs().saturating_sub(life)).min(arrived);
     }
 
     /// Call it once the core has had the clock, which it may correct.

@@ -69,7 +69,8 @@ impl<K: Keys> Inbound<'_, K> {
             class: message.class,
             neighbour: message.neighbour,
             relays: trace.map_or(Vec::new(), |trace| trace.entries().collect()),
-            written: UnixTime::from_secs(
+            written: time,
+            arrived: UnixTime::from_secs(
                 time.as_secs().saturating_sub(age.map_or(0, Span::as_secs)),
             ),
             is_written_known: false,
@@ -194,7 +195,11 @@ impl<K: Keys> Inbound<'_, K> {
         Ok(())
     }
 
-    fn hand_over(&mut self, message: Message) {
+    fn hand_over(&mut self, mut message: Message) {
+        // Until here, the estimate has served to compare messages with each other.
+        if !message.is_written_known {
+            message.written = message.arrived.min(message.ends);
+        }
         let outputs = &mut self.base.outputs;
         let id = Id(message.id);
         let from = message.from.into();

@@ -28,6 +28,7 @@ fn message(sender: u8, id: MessageId, payload: usize) -> Message {
         ends: UnixTime::from_secs(0),
         expiry: Instant::ZERO,
         late: false,
+        arrived: UnixTime::from_secs(0),
         restored: false,
     }
 }

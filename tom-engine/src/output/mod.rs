@@ -242,6 +242,7 @@ pub struct Message {
     pub expiry: Instant,
     /// Whether a later message from the same sender was handed over first, after waiting five seconds for this one.
     pub late: bool,
+    pub(crate) arrived: UnixTime,
     /// Whether it had arrived before the last restart.
     pub(crate) restored: bool,
 }

@@ -171,7 +171,7 @@ impl Spool {
         match bytes.and_then(|bytes| read_message(clock, delivery_id(id), queue.party, bytes)) {
             Some(mut message) => {
                 let age = queue.entries[position].age_at(clock.now).as_secs();
-                message.written = UnixTime::from_secs(clock.time.as_secs().saturating_sub(age));
+                message.arrived = UnixTime::from_secs(clock.time.as_secs().saturating_sub(age));
                 Loaded::Message(message)
             }
             None => Loaded::Lost,
@@ -245,6 +245,7 @@ fn read_message(clock: Clock, id: DeliveryId, from: PublicKey, record: &[u8]) ->
         ends: head.expiry,
         expiry: clock.now.plus(Span::from_secs(left)),
         late: head.flags & LATE != 0,
+        arrived: clock.time,
         restored: false,
     })
 }

@@ -190,7 +190,7 @@ fn a_commands_default_life_does_not_grow_either() {
 fn a_short_life_does_not_make_a_message_seem_a_day_old() {
     let mut story = Story::new();
     story.start_ann(0);
-    let written = 1_800_000_000 + story.net.now.as_secs();
+    let written = 1_800_000_000 + story.net.now.as_millis() / 1_000;
     story.write("default", None);
     story.net.run(3_600);
     story.write("short", Some(300));
