@@ -48,6 +48,10 @@ impl Messages<'_> {
         let Some(message) = message.filter(|message| message.position.is_restored()) else {
             return false;
         };
+        // No correction would bring it back. Spec CON-29.
+        if message.limited_step(&session.contacts, 0).is_some() {
+            return false;
+        }
         let end = end_of(cx, message.expiry) + 1;
         let while_off = cx.clock.unconfirmed(cx.now).while_off;
         let end = cx.clock.when(end.saturating_add(while_off));

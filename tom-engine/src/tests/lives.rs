@@ -132,6 +132,16 @@ fn only_a_default_life_outlasts_a_clock_that_was_days_behind() {
     }
 }
 
+// Covers: CON-29
+#[test]
+fn a_chosen_life_ends_without_a_witness_of_the_time() {
+    let mut story = Story::new();
+    story.start_ann(0);
+    story.write("short", Some(300));
+    story.restart_ann(8 * HOUR, 0);
+    assert!(story.net.host(ANN).engine.core().unsettled().is_empty());
+}
+
 // Covers: CON-16, CON-29
 #[test]
 fn a_chosen_life_follows_a_step_in_its_own_run() {
