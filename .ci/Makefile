@@ -36,7 +36,7 @@ ifeq ($(MAKECMDGOALS),merge)
   BUILDS := tools javascript_build c_build firmware_builds
   BACKGROUND := $(BUILDS) bare sim_smoke $(HUNT)
   # Longest first.
-  WAITING := matrix $(CONFORMANCE) $(COMPAT) wheel doors_smoke sensor bridge c javascript $(CASES) $(WEB_IN_NODE)
+  WAITING := ledger matrix $(CONFORMANCE) $(COMPAT) wheel doors_smoke sensor bridge c javascript $(CASES) $(WEB_IN_NODE)
   WAITING += nat_smoke recording footprint api examples
 
   sim_smoke: build
@@ -61,7 +61,7 @@ ifeq ($(MAKECMDGOALS),weekly)
 endif
 
 ifeq ($(MAKECMDGOALS),night)
-  MAIN := long_hunt
+  MAIN := long_hunt long_ledger
 endif
 
 $(call in_turn,$(MAIN))

@@ -182,7 +182,7 @@ def driver():
 
 def traceability(found):
     want = [*expand("L", 7), *expand("FR", 45), *expand("NFR", 14), *expand("PF", 21), *expand("PP", 5), *expand("PS", 5), *expand("PR", 5), *expand("PU", 6)]
-    want += ["B-" + b for b in "group topic port stream path pop anchor golden probation spam vitals imposed light demo tui web phone ext embed sensor member scale nat driver flow order model source hybrid hide why sim return meet carrier device client kinds retire".split()]
+    want += ["B-" + b for b in "group topic port stream path pop anchor golden probation spam vitals imposed light demo tui web phone ext embed sensor member scale nat driver flow order model source hybrid hide why sim return meet carrier device client kinds retire outcome".split()]
     want += ["P-words", "P-quality", "P-metrics"]
     have = []
     for line in (SPEC / "traceability.md").read_text().splitlines():
