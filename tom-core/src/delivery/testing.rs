@@ -27,7 +27,7 @@ pub(super) fn key() -> PublicKey {
 
 pub(super) const fn contact(handle: u8) -> ContactRef {
     ContactRef {
-        idx: Idx::NONE,
+        idx: Idx::new(Idx::MAX_SLOTS - 1),
         handle: Handle([handle; 8]),
     }
 }

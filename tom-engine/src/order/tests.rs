@@ -201,8 +201,8 @@ fn of_too_many_skip_notices_the_newest_are_kept() {
     for pair in ids.windows(2) {
         note_skip(&mut arrivals, Instant::ZERO, pair[0], pair[1]);
     }
-    for number in 0..4 {
-        arrivals.arrive(Instant::ZERO, message(2, ids[number], number), number > 0);
+    for (number, id) in ids[..4].iter().enumerate() {
+        arrivals.arrive(Instant::ZERO, message(2, *id, number), number > 0);
     }
     assert_eq!(take_all(&mut arrivals).count(), 1);
     let later = Instant::ZERO.plus(Span::from_secs(5));
