@@ -248,7 +248,10 @@ impl Ledger {
         let id_in = |StoreKey([_, id @ ..])| id;
         let on_disk: BTreeSet<_> = keys().map(id_in).collect();
         // A message that has moved to the spool has the record of a confirmation too.
-        let confirmations: BTreeSet<_> = keys().filter(|key| key.0[0] == 0).map(id_in).collect();
+        // The mark of an unconfirmed one has that key as well, and is a byte longer.
+        let is_confirmation =
+            |key: &StoreKey| key.0[0] == 0 && net.disks[&READER][key].2.len() == 12;
+        let confirmations: BTreeSet<_> = keys().filter(is_confirmation).map(id_in).collect();
         let spooled = keys().filter(|key| key.is_spooled()).map(id_in).collect();
         self.never_again = &confirmations - &spooled;
         for event in core::mem::take(&mut net.host(SENDER).events) {
