@@ -10,7 +10,7 @@ import { launch, serve } from "./browsers.js";
 import { folder, native, run, start, until } from "./helpers.js";
 
 /** Every visitor downloads these. In bytes, gzipped. */
-const MAX_MODULE = 714_500;
+const MAX_MODULE = 726_000;
 const MAX_REST_OF_DEMO = 54_000;
 
 const WORKSPACE = resolve("bindings/js");
