@@ -111,7 +111,7 @@ impl<K: Keys> Engine<K> {
             guard,
             shares: messenger.shares,
             spool: &messenger.spool,
-            disk_room: messenger.disk_room,
+            stranger_limit: messenger.stranger_limit,
             now: messenger.base.now,
             pacing: (&mut messenger.pacing).into(),
             arrivals: (&mut messenger.arrivals).into(),

@@ -169,8 +169,9 @@ impl<K: Keys> Engine<K> {
     /// Says how many bytes the store and the free room of its disk have together. Unread messages of strangers then
     /// leave most of that to contacts. Spec FLW-39.
     #[doc(hidden)]
-    pub const fn set_disk_room(&mut self, bytes: u64) {
-        self.messenger.disk_room = bytes;
+    pub fn set_disk_room(&mut self, bytes: u64) {
+        // A store needs more than half of its disk for writing itself anew. One that is full now may get room later.
+        self.messenger.stranger_limit = (bytes / 6).max(256 << 10);
     }
 
     /// Answers an [`Output::Load`](crate::Output::Load). `None`: the store has no such record.

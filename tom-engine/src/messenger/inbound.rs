@@ -24,6 +24,9 @@ use crate::spool::{Clock, Loaded, MaybeSpool, on_port};
 use crate::store_key::BadRecord;
 use crate::{Message, Output, Port};
 
+/// Below this limit for strangers, all their messages wait in the spool.
+const SMALL_LIMIT: u64 = 2 << 20;
+
 /// Borrows the parts that a received message passes. It never drains the core, and so returns what the core must hear.
 pub(crate) struct Inbound<'a, K: Keys> {
     pub(super) base: &'a mut Base<K>,
@@ -34,6 +37,7 @@ pub(crate) struct Inbound<'a, K: Keys> {
     pub(super) spool: &'a mut MaybeSpool,
     pub(super) pacing: &'a mut Pacing,
     pub(super) news: &'a mut News,
+    pub(super) stranger_limit: u64,
 }
 
 impl<K: Keys> Inbound<'_, K> {
@@ -149,8 +153,11 @@ impl<K: Keys> Inbound<'_, K> {
             let has_room = spool.has_room_for(&message, is_friend);
             let waits = spool.must_queue(&message).unwrap_or_else(|| {
                 let is_named = message.port != Port::default();
+                // What stays in the core's inbox is not counted, and one sender may have a megabyte there. Spec FLW-39.
+                let is_short_of_disk = !is_friend && self.stranger_limit < SMALL_LIMIT;
                 has_room
-                    && (node.is_crowding_inbox(&message.from)
+                    && (is_short_of_disk
+                        || node.is_crowding_inbox(&message.from)
                         || is_named && shares.is_crowded(node.port_inbox(message.port.0)))
             });
             if waits {

@@ -101,8 +101,8 @@ pub(crate) struct Messenger<K: Keys> {
     pub(crate) shares: Shares,
     pub(crate) pacing: Pacing,
     pub(crate) spool: MaybeSpool,
-    /// The bytes that the driver's store has taken, or could take. Spec FLW-39.
-    pub(crate) disk_room: u64,
+    /// The bytes of received messages in the store beyond which strangers are refused. Spec FLW-39.
+    pub(crate) stranger_limit: u64,
     pub(crate) backlog: Backlog,
     pub(crate) live: Live,
     pub(crate) news: News,
@@ -147,7 +147,7 @@ impl<K: Keys> Messenger<K> {
             shares: Shares::new(inbox, outbox, blocks),
             spool: MaybeSpool::new(config.spool.filter(|_| is_durable)),
             pacing: Pacing::new(config.slows_strangers, now),
-            disk_room: u64::MAX,
+            stranger_limit: u64::MAX,
             backlog: Backlog::default(),
             live: Live::new(outbox, blocks),
             news: News::default(),
@@ -176,6 +176,7 @@ impl<K: Keys> Messenger<K> {
             spool: &mut self.spool,
             pacing: &mut self.pacing,
             news: &mut self.news,
+            stranger_limit: self.stranger_limit,
         }
     }
 

@@ -22,7 +22,7 @@ pub(crate) struct Doorman<'a> {
     pub(crate) guard: Guard<'a>,
     pub(crate) shares: Shares,
     pub(crate) spool: &'a MaybeSpool,
-    pub(crate) disk_room: u64,
+    pub(crate) stranger_limit: u64,
     pub(crate) now: Instant,
     /// It has to hear of each message before the next one of the same datagram is judged.
     pub(crate) pacing: RefCell<&'a mut Pacing>,
@@ -111,10 +111,10 @@ impl Doorman<'_> {
         if has_room { Admit::Yes } else { Admit::Full }
     }
 
-    /// A store needs more than half of its disk for writing itself anew. Spec FLW-39.
+    /// Spec FLW-39.
     fn is_crowding_disk(&self, message: &Arriving<'_>) -> bool {
-        let (port, share) = (Port(message.header.port), self.disk_room / 6);
-        (self.spool.get()).is_some_and(|spool| spool.is_crowding(message.from, port, share))
+        let (port, limit) = (Port(message.header.port), self.stranger_limit);
+        (self.spool.get()).is_some_and(|spool| spool.is_crowding(message.from, port, limit))
             && self.is_stranger(message.from)
             && !self.is_awaited(message)
     }
