@@ -6,6 +6,8 @@
 cp -rs "$OLD_SOURCE" release
 # That page gives somebody else's MCP server five seconds to start, which is too little on a busy machine.
 rm release/spec/src/manual/services.md
+# That page says that a later release may have a higher version.
+sed -i 's/{"api":[0-9]*,"release":\.\.\.}/{"api":...,"release":...}/' release/drivers/node/api/README.md
 
 mkdir bin
 ln -s "$tom" bin/tom
