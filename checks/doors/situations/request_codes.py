@@ -103,6 +103,13 @@ def hybrid_for_an_absent_recipient(scene: Scene) -> None:
     await_listed(scene.door, "outbox", "awaits_key", id=sent["id"])
 
 
+@situation("code recalled", shared=True, command="`tom recall` prints the outcome, which is then seen")
+def recalled_message(scene: Scene) -> None:
+    sent = scene.door.ask("submit", to=ABSENT, hex="00")
+    scene.door.ask("recall", id=sent["id"])
+    await_listed(scene.door, "outcomes", "recalled", id=sent["id"])
+
+
 @situation("code awaits_hybrid")
 def hybrid_for_a_classical_recipient(scene: Scene) -> None:
     door, classical = scene.door, scene.start(Classical)
