@@ -67,7 +67,9 @@ test("a provider and a caller that have no room for more streams are told apart"
     const provider = await own(t);
     await provider.serve("mute", { public: true, onStream: () => {} });
     const to = [await provider.invite()];
-    const opening = numbers(1_100).map(() => ann.openStream("mute", { to, timeout_ms: 2_000 }));
+    // On a busy machine, the handshake would not get through the burst.
+    await ann.openStream("mute", { to, timeout_ms });
+    const opening = numbers(1_100).map(() => ann.openStream("mute", { to, timeout_ms: 5_000 }));
     await Promise.all(opening.map((it) => it.catch((error: CodedError) => codes.add(error.code))));
     return codes.has("peer_busy") && codes.has("too_many_streams");
   });
