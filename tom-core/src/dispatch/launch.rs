@@ -142,6 +142,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
         if is_window_closed {
             self.wait_for_window(idx, lane);
+            self.handshakes().note_wait_for_window(lane.to);
         } else if attempts_spent(attempt) {
             self.renew_envelope(idx);
         } else {

@@ -1,9 +1,11 @@
 //! What a node does before it stops, and what it takes up again.
 
 use tom_core::Settings;
+use tom_core::api::MessageState;
 use tom_core::storage::Capacities;
+use tom_core::time::Span;
 
-use super::Net;
+use super::{Net, numbered};
 use crate::api::{Event, Reply, request};
 use crate::testing::{addr, key};
 use crate::{Config, Setup};
@@ -140,4 +142,50 @@ fn a_table_that_fills_is_reported_once() {
     let is_full =
         |event: &Event| matches!(event, Event::TableFull { table, .. } if table == "Contacts");
     assert_eq!(net.host(1).count_events(is_full), 1);
+}
+
+/// Node 1 writes these to node 2, which is joining it, and whose disk takes nothing in its last `lost_ms`.
+fn restart_during_first_contact(lengths: &[usize], stop_ms: u64, lost_ms: u64) -> Net {
+    let mut net = Net::new();
+    start(&mut net, 1);
+    let Ok(Reply::Invite(made)) = net.call(1, request::Invite::new()) else {
+        panic!("no invite");
+    };
+    let start_and_join = |net: &mut Net| {
+        start(net, 2);
+        let (now, join) = (net.now, request::Join::new(made.invite.clone()));
+        net.host(2).engine.request(now, join.into()).unwrap();
+    };
+    start_and_join(&mut net);
+    for (number, len) in lengths.iter().enumerate() {
+        net.send(1, 2, &numbered(number, *len));
+    }
+    let stored_ms = stop_ms.saturating_sub(lost_ms);
+    net.run_while(Span::from_millis(stored_ms), |_| true);
+    net.host(2).disk_hangs = true;
+    net.run_while(Span::from_millis(stop_ms - stored_ms), |_| true);
+    net.stop(2);
+    net.run(1);
+    start_and_join(&mut net);
+    net
+}
+
+// Covers: DLV-41
+#[test]
+fn mail_arrives_soon_wherever_a_restart_interrupts_the_first_contact() {
+    let delivered = MessageState::Delivered.into();
+    let is_proof =
+        |event: &Event| matches!(event, Event::Message { state, .. } if *state == delivered);
+    // A long message has to wait for a session.
+    for pattern in [&[20][..], &[2_000], &[20, 20, 2_000], &[2_000, 20, 20]] {
+        let lengths = pattern.repeat(24 / pattern.len());
+        for stop_ms in (40..120).step_by(10) {
+            for lost_ms in [0, 200] {
+                let mut net = restart_during_first_contact(&lengths, stop_ms, lost_ms);
+                net.run_until(15, |net| {
+                    net.hosts[&1].count_events(is_proof) == lengths.len()
+                });
+            }
+        }
+    }
 }

@@ -78,6 +78,21 @@ impl Handshakes<'_, '_> {
         self.delivery.session_ready(self.cx, at, false);
     }
 
+    /// A message has begun to wait for the window. If its retry stood for a request, the held messages ask again.
+    /// Spec FLW-34.
+    #[inline]
+    pub(in crate::dispatch) fn note_wait_for_window(&mut self, at: ContactRef) {
+        let contact = self.session.contacts.get(at);
+        let is_recent = |last| self.cx.now.since(last) < REQUEST_EVERY;
+        if self.cx.config.has_windows()
+            && contact.is_some_and(|it| it.requested.is_some_and(is_recent))
+            && self.session.in_use(self.cx.now, at).is_none()
+            && self.session_request(at).is_none()
+        {
+            self.delivery.session_ready(self.cx, at, false);
+        }
+    }
+
     /// How long after the last request for a session the next may leave. Spec DLV-35, FLW-34.
     #[inline]
     pub(in crate::dispatch) fn request_interval(&mut self, at: ContactRef) -> Span {

@@ -70,15 +70,13 @@ impl Handshakes<'_, '_> {
         })
     }
 
-    /// Its sender repeats a message for a while after relays have begun to drop it, and one behind a device's leader
-    /// not at all. Spec FLW-38, DEV-2.
+    /// Its sender repeats a message for a while after relays have begun to drop it. One that waits for the window may
+    /// wait behind those that need the session. Spec FLW-38.
     #[inline]
     fn can_leave(&self, idx: Idx) -> bool {
         let message = self.delivery.outbox.get(idx).zip(self.cx.unix());
         message.is_none_or(|(message, unix)| {
-            let is_behind = message.position.waits()
-                && crate::flow::calls_in(&self.session.contacts, message.contact);
-            unix <= message.expiry.into() && !is_behind
+            unix <= message.expiry.into() && !message.position.waits()
         })
     }
 }
