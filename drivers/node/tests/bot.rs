@@ -128,10 +128,12 @@ fn two_bots_stop_answering_each_other() {
     ann.ok(&["send", "--wait", "60", "ben", "ping"]);
     assert_eq!(bens.next().unwrap()["outcome"], "answered");
     let outcome = &anns.next().unwrap()["outcome"];
-    assert_eq!(outcome, "no answer: it is automatic itself");
+    assert!(outcome.to_string().contains("it is automatic itself"));
     // An answer of Ann's bot would have come before this.
     ann.ok(&["send", "--wait", "60", "ben", "last"]);
     assert_eq!(status(&ann.dir)["counters"]["sent"], 2);
+    drop(anns);
+    assert_eq!(ann.start(&["listen"]).next().unwrap()["text"], "ping");
 }
 
 #[test]

@@ -72,10 +72,11 @@ pub(super) async fn answer(
     // Two bots would answer each other for ever. Spec PRT-18.
     if message.automatic {
         let text = "no answer: it is automatic itself";
-        return Ok(if outcome.is_handled {
-            Outcome::handled(text)
-        } else {
-            outcome
+        return Ok(match (has_run, outcome.is_handled) {
+            (true, _) => Outcome::handled(text),
+            // Without a command, only an answer would have handled it.
+            (false, true) => Outcome::failed(text),
+            (false, false) => outcome,
         });
     }
     Ok(match submit(host, to, output).await? {

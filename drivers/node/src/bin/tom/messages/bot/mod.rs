@@ -36,7 +36,7 @@ use serving::Serving;
                   If the command fails without output, is killed, or takes or prints too much, the sender is told. \
                   The message then stays in the inbox, and runs again when the bot or its node next starts.\n\n\
                   A sender gets at most 60 answers a minute, and further messages wait in the inbox. \
-                  An automatic message, such as another bot's answer, is run but gets no answer. \
+                  An automatic message, such as another bot's answer, gets no answer, and stays in the inbox unless the command has run. \
                   A command's answer is discarded if the outbox has no room for that sender.\n\n\
                   Example: tom bot --allow Ann -- tr a-z A-Z"
 )]
