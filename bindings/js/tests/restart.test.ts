@@ -198,6 +198,8 @@ test("a program hears of a message that has ended in an earlier run of its own n
   await before.request({ do: "recall", id });
   await before.close();
   const after = await own(t, [], { data });
+  after.onEvent(() => assert.fail("it has unsubscribed"))();
+  assert.equal((await after.request({ do: "outcomes" })).length, 1);
   const heard = await new Promise((resolve) => after.onEvent((it) => it.event === "message" && resolve(it)));
   assert.deepEqual(heard, { event: "message", id, state: "expired" });
   assert.deepEqual(await after.request({ do: "outcomes" }), []);

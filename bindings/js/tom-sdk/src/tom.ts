@@ -32,6 +32,9 @@ function submission(to: string, data: string | Uint8Array, options: SendOptions)
 /** With the node's own 2 s, this fits into the 10 s that a container usually gets to stop. */
 const DRAIN_MS = 5_000;
 
+/** A node that has stopped keeps its outcomes for the next run. */
+const leaveUnseen = () => {};
+
 /** A node, as {@link connect} returns it. */
 export class Tom {
   readonly files: Files;
@@ -155,25 +158,33 @@ export class Tom {
 
   /**
    * Calls `listener` for each event. Returns a function that unsubscribes it. With the program's own node, the ends of
-   * messages that no program has seen come as events too, and then count as seen.
+   * messages that no program has seen come as events too. Each counts as seen once a listener has returned.
    */
   onEvent(listener: (event: api.Event) => void): () => void {
     expectFunction("listener", listener);
     // The outcomes of a `tom node` may be another program's.
     const isOwnNode = !this.#backend.send;
-    if (isOwnNode) this.#tellOutcomes().catch(() => {});
-    return this.#link.listen((notice) => {
+    const hear = (notice: Notice) => {
       if (!("event" in notice)) return;
       const { event } = notice;
       listener(event);
-      const isExpiry = event.event === "message" && event.state === "expired";
-      if (isOwnNode && isExpiry) this.request({ do: "path", id: event.id }).catch(() => {});
-    });
+      if (isOwnNode && event.event === "message" && event.state === "expired") this.#noteSeen(event.id);
+    };
+    const tell = ({ id, state }: api.Ended) => {
+      if (!this.#listeners.has(hear)) return;
+      listener({ event: "message", id, state });
+      this.#noteSeen(id);
+    };
+    // Each in a turn of its own, so that an exception costs the others nothing.
+    const tellAll = (unseen: api.Ended[]) => {
+      for (const ended of unseen) queueMicrotask(() => tell(ended));
+    };
+    if (isOwnNode) patiently(this.#link, { do: "outcomes" }).then(tellAll, leaveUnseen);
+    return this.#link.listen(hear);
   }
 
-  async #tellOutcomes(): Promise<void> {
-    for (const { id, state } of await this.request({ do: "outcomes", seen: true }))
-      this.#hear({ event: { event: "message", id, state } });
+  #noteSeen(id: string): void {
+    this.request({ do: "path", id }).catch(leaveUnseen);
   }
 
   /** Calls `listener` for each broadcast. Returns a function that unsubscribes it. */
