@@ -215,6 +215,22 @@ fn of_too_many_skip_notices_the_newest_are_kept() {
     assert!(read.eq(1..=20));
 }
 
+// Covers: ORD-6
+#[test]
+fn a_first_message_that_many_restarts_within_a_second_have_overtaken_is_late() {
+    let (mut arrivals, ids) = (Arrivals::new(false), run(MessageId([1; 16]), &[true; 20]));
+    for number in 1..=20 {
+        note_skip(&mut arrivals, Instant::ZERO, ids[number - 1], ids[number]);
+        arrivals.arrive(Instant::ZERO, message(2, ids[number], number), true);
+    }
+    let later = Instant::ZERO.plus(Span::from_secs(60));
+    arrivals.tick(later);
+    arrivals.arrive(later, message(2, ids[0], 0), true);
+    let read = take_all(&mut arrivals).map(|it| (it.payload[7], it.late));
+    let expected = (1..=20).map(|number| (number, false)).chain([(0, true)]);
+    assert_eq!(Vec::from_iter(read), Vec::from_iter(expected));
+}
+
 proptest! {
     /// Each arrives after its own delay, so in any order.
     #[test]
