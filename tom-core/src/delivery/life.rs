@@ -49,6 +49,13 @@ impl super::Message {
         })
     }
 
+    /// Whether an earlier run has chosen its life, so that only the wall clock tells how much is left.
+    #[cfg(feature = "open")]
+    pub(crate) fn has_earlier_chosen_life(&self) -> bool {
+        let life = self.life.get();
+        life.is_some_and(|life| life.is_chosen && life.earlier_expiry != 0)
+    }
+
     /// How far its expiry follows a step, if its life must not grow. Spec CON-29.
     #[cfg(feature = "open")]
     pub(super) fn limited_step(

@@ -93,8 +93,10 @@ impl LastRun {
                 self.doubted_since = Some(last.doubted_since.min(time));
             }
         }
-        let confirmed = confirmed.unwrap_or(time);
-        let secs = time.as_secs().saturating_sub(confirmed.as_secs());
+        // The clock may have stood still, unless the driver has measured the absence. Spec CON-32.
+        let least = u64::from(self.reached < Some(time));
+        let absence = |confirmed: UnixTime| time.as_secs().saturating_sub(confirmed.as_secs());
+        let secs = confirmed.map_or(0, |confirmed| absence(confirmed).max(least));
         let stepped = self.stored.map_or(0, |last| last.stepped.min(secs));
         Unconfirmed {
             while_off: secs - stepped,

@@ -196,6 +196,35 @@ fn a_commands_default_life_does_not_grow_either() {
     }
 }
 
+// Covers: CON-32
+#[test]
+fn a_device_gets_no_old_command_from_an_owner_whose_clock_has_stood_still() {
+    let mut story = Story::with_device();
+    story.write("open", Some(30));
+    story.write("default", None);
+    story.restart_ann(8 * HOUR, -8 * HOUR);
+    // The device takes its time from Ann.
+    story.net.clock_error_s = -8 * HOUR;
+    assert!(story.meet().is_empty());
+    story.net.run(30);
+    assert_eq!(story.net.host(BEN).received, [b"default"]);
+}
+
+// Covers: CON-32
+#[test]
+fn commands_with_a_chosen_life_leave_in_order_once_a_second_clock_confirms_the_time() {
+    const WITNESS: u8 = 3;
+    let mut story = Story::with_device();
+    story.write("open", Some(HOUR));
+    story.write("shut", Some(HOUR));
+    story.restart_ann(60, 0);
+    assert!(story.meet().is_empty());
+    (story.net).start(WITNESS, Settings::default(), Config::default());
+    story.net.keep(ANN, WITNESS);
+    story.net.run(10);
+    assert_eq!(story.net.host(BEN).received, [b"open", b"shut"]);
+}
+
 #[test]
 fn a_short_life_does_not_make_a_message_seem_a_day_old() {
     let mut story = Story::new();

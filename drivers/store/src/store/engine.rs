@@ -45,7 +45,10 @@ impl Store {
         };
         engine.clock(now, then.as_secs().saturating_mul(1_000));
         if let Some(confirmed) = self.confirmed_time() {
-            engine.resume_from(confirmed);
+            // After a reboot nothing is measured, even if the wall clock shows the time of the last reading.
+            let unmeasured = u64::from(self.is_of_earlier_boot());
+            let reached = confirmed.as_secs().saturating_sub(unmeasured);
+            engine.resume_from(UnixTime::from_secs(reached));
         }
         self.restore_first(engine, now);
         let refused = of_core
