@@ -109,6 +109,18 @@ def versions(others: list[Path]) -> Iterator[Row]:
             yield replace(row, what=f"{row.what}, {remark}")
 
 
+def release() -> Iterator[Row]:
+    def contender(name: str, *command: str | Path) -> Contender:
+        return Contender(name, lambda it: it.start_ends(command), 1_000)
+
+    builds = {"the previous release": programs.previous_source(), "this checkout": programs.ROOT}
+    sdks = {name: programs.sdks(source) for name, source in builds.items()}
+    for language in ("Rust", "Python"):
+        for remark, words in (("with stores", ["stored"]), ("without stores", [])):
+            contenders = [contender(name, *commands[language], *words) for name, commands in sdks.items()]
+            yield from take_turns(contenders, f"in {language} {remark}")
+
+
 def take_turns(contenders: list[Contender], path: str = "over a relay") -> Iterator[Row]:
     try:
         for window in (None, *WINDOWS * (ROUNDS + 1)):
@@ -183,7 +195,7 @@ def folders() -> Iterator[Row]:
 
 
 def main() -> bool:
-    parts = {part.__name__: part for part in (sockets, direct, core, stores, files, folders)}
+    parts = {part.__name__: part for part in (sockets, direct, release, core, stores, files, folders)}
     parser = argparse.ArgumentParser("python3 -m checks.beside", description=__doc__)
     choice = parser.add_mutually_exclusive_group()
     choice.add_argument("--only", choices=parts, help="measure one part (default: sockets and core)")

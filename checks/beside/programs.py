@@ -41,6 +41,24 @@ def library() -> Path:
     return own("beside-library", "bin", "beside-library")
 
 
+def previous_source() -> Path:
+    """The previous release, with today's program on its library."""
+    source = Path(output("bash", "-ec", ". .ci/build.sh; previous_source").strip())
+    shutil.copy2(HERE / "library/src/main.rs", source / "checks/beside/library/src")
+    return source
+
+
+def sdks(source: Path) -> dict[str, list[str | Path]]:
+    """The commands that run an end on the libraries of a checkout, by their language."""
+    target = TARGET if source == ROOT else OWN / "previous"
+    packages = ("-p", "beside-library", "-p", "tom-python")
+    output("cargo", "build", "--release", "--quiet", "--locked", "--target-dir", target, *packages, cwd=source)
+    package = target / "beside-python/tom_protocol"
+    shutil.copytree(source / "bindings/python/python/tom_protocol", package, dirs_exist_ok=True)
+    shutil.copy(target / "release/libtom_python.so", package / "_native.abi3.so")
+    return {"Rust": [target / "release/beside-library"], "Python": [sys.executable, HERE / "sdk.py", package.parent]}
+
+
 @cache
 def peer(name: str) -> Path:
     output("cargo", "build", "--release", "--quiet", "--locked", "--target-dir", OWN / "peers", cwd=HERE / "peers")

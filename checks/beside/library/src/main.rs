@@ -3,6 +3,7 @@
 use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
+use std::path::PathBuf;
 
 use anyhow::{Context, Result, bail, ensure};
 use futures_util::future::try_join_all;
@@ -11,8 +12,17 @@ use tom::{Address, Builder, Client, Connectivity, Peer};
 
 const MESSAGE_LEN: usize = 200;
 
+/// With this as its first argument, the node has a store.
+const STORED: &str = "stored";
+
 fn on_loopback() -> Builder {
-    Client::builder()
+    let mut builder = Client::builder();
+    if std::env::args().any(|word| word == STORED) {
+        let homes = PathBuf::from(std::env::var_os("BESIDE").unwrap_or_default());
+        let data = homes.join(std::process::id().to_string());
+        builder = builder.store(data.join("store")).data(data);
+    }
+    builder
         .listen(SocketAddr::from(([127, 0, 0, 1], 0)))
         .connectivity(Connectivity::default().port_mapping(false))
         .lan(false)
@@ -97,12 +107,12 @@ async fn send_until(node: &Client, to: Address, next: &Cell<u32>, end: u32) -> R
 async fn main() -> Result<()> {
     let args: Vec<String> = std::env::args().skip(1).collect();
     let args: Vec<&str> = args.iter().map(String::as_str).collect();
-    match args[..] {
+    match args.strip_prefix(&[STORED]).unwrap_or(&args)[..] {
         ["relay"] => relay().await,
         ["sink", relay] => sink(start_behind(relay).await?, address_alone).await,
         ["source", relay, to] => source(start_behind(relay).await?, to.parse()?).await,
         ["sink"] => sink(on_loopback().start().await?, with_socket).await,
         ["source", sink] => source(start_behind(sink).await?, sink.parse::<Peer>()?.address).await,
-        _ => bail!("relay, sink [RELAY] or source [RELAY] SINK"),
+        _ => bail!("[stored] relay, sink [RELAY] or source [RELAY] SINK"),
     }
 }
