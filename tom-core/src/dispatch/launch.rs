@@ -145,7 +145,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.handshakes().note_wait_for_window(lane.to);
         } else if attempts_spent(attempt) {
             self.renew_envelope(idx);
-        } else {
+        } else if !self.leave_replaced_session(idx) {
             self.ask_for_key_if_due(idx);
             self.route(idx, has_probed);
         }

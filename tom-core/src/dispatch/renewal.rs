@@ -6,7 +6,7 @@ use super::door::Prekeys;
 use crate::bounded::Idx;
 use crate::context::Step;
 use crate::crypto::{self, Suite};
-use crate::delivery::{Purpose, SEAL_OVERHEAD, expiry_after};
+use crate::delivery::{Message, Purpose, SEAL_OVERHEAD, expiry_after};
 use crate::egress::Encoded;
 use crate::error::DropReason;
 use crate::flow::IfHeap;
@@ -24,6 +24,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let now = self.cx.now;
         let message = self.delivery.outbox.get(idx).ok_or(DropReason::BadNack)?;
         let (lost, reference, expiry) = (message.session, message.reference, message.expiry);
+        let is_news = !message.wants_new_keys;
         // Nobody can lack their own identity key.
         if lost.is_none() && (!message.is_sealed() || !self.prekey_refused(idx, at)) {
             return Err(DropReason::BadNack.into());
@@ -32,6 +33,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let other = other.filter(|session| lost != Some(session.sid) && session.has_room());
         if other.is_none() {
             self.session.contacts.renew(now, at, lost)?;
+        }
+        // NACKs are limited, so most messages of that session would get none. Spec FLW-40.
+        if self.cx.config.has_windows() && is_news && lost.is_some() {
+            let outbox = &mut self.delivery.outbox;
+            outbox.for_each_mut(|it| it.wants_new_keys |= it.session == lost);
         }
         if self.move_to_session(idx) {
             return Ok(None);
@@ -52,6 +58,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         self.request_if_due(at, expiry);
         Ok(None)
+    }
+
+    /// Seals a message again if another session has replaced its own, which the peer may have dropped. Spec FLW-40.
+    #[inline]
+    pub(super) fn leave_replaced_session(&mut self, idx: Idx) -> bool {
+        let is_replaced = |message: &Message| {
+            let current = self.session.in_use(self.cx.now, message.contact);
+            (message.session.zip(current)).is_some_and(|(own, current)| own != current.sid)
+        };
+        self.cx.config.has_windows()
+            && self.delivery.outbox.get(idx).is_some_and(is_replaced)
+            && self.move_to_session(idx)
     }
 
     /// Seals a message again, if a session can carry it now.

@@ -306,6 +306,27 @@ fn a_short_restart_under_steady_traffic_keeps_a_ports_order() {
     }
 }
 
+// Covers: FLW-40
+#[test]
+fn a_backlog_leaves_a_lost_session_without_a_nack_for_each_message() {
+    const COUNT: usize = 90;
+    let mut net = star([1, 3]);
+    net.open_port("orders");
+    net.send_on(1, "orders", b"hello").unwrap();
+    net.run(1);
+    net.stop(3);
+    for number in 0..COUNT {
+        net.send_on(1, "orders", &numbered(number, 8)).unwrap();
+        net.run_while(Span::from_millis(40), |_| true);
+    }
+    let is_session = |key: &StoreKey| key.0[0] == tom_core::api::RecordKind::Session.code();
+    let disk = net.disks.get_mut(&3).unwrap();
+    disk.retain(|key, _| !is_session(key));
+    net.start_end(3);
+    net.run(2);
+    assert_in_order(net.host(3), COUNT);
+}
+
 // Covers: PRT-7
 #[test]
 fn the_message_that_closes_a_gap_has_room_in_a_full_share() {
