@@ -151,7 +151,7 @@ impl<K: Keys> Inbound<'_, K> {
             } = self.base;
             let is_friend = self.network.seeker.is_friend(&message.from);
             let has_room = spool.has_room_for(&message, is_friend);
-            let waits = spool.must_queue(&message).unwrap_or_else(|| {
+            let waits = spool.must_queue(&message, is_past_gap).unwrap_or_else(|| {
                 let is_named = message.port != Port::default();
                 // What stays in the core's inbox is not counted, and one sender may have a megabyte there. Spec FLW-39.
                 let is_short_of_disk = !is_friend && self.stranger_limit < SMALL_LIMIT;

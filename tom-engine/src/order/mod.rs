@@ -22,6 +22,8 @@ const FOLLOWS: u8 = MessageId::FOLLOWS;
 const NUMBER_MASK: u64 = (1 << 56) - 1;
 /// Numbers that are further apart belong to different runs of messages.
 const SAME_RUN: u64 = 1 << 50;
+/// A message is late if one that is at most this many numbers further has been handed over.
+const NEAR: u64 = 1 << 20;
 
 /// A sender that does not know its last number skips at least this many, and a random number of `SKIP_BITS`.
 const SKIP_LEAST: u64 = 1 << 24;
@@ -53,6 +55,11 @@ impl Number {
 
     pub(crate) const fn is_later_than(self, other: Self) -> bool {
         self.is_after(other, SAME_RUN)
+    }
+
+    /// Unlike [`Self::is_later_than`], which holds for one in 64 of the other runs, this is no coincidence.
+    pub(crate) const fn is_soon_after(self, other: Self) -> bool {
+        self.is_after(other, NEAR)
     }
 }
 

@@ -8,7 +8,7 @@ use tom_core::identity::Handle;
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::Reference;
 
-use super::{FOLLOWS, Number, SKIP_LEAST, Skip};
+use super::{FOLLOWS, NEAR, Number, SKIP_LEAST, Skip};
 use crate::Message;
 
 /// How long a gap holds later messages back. Spec ORD-5.
@@ -20,8 +20,6 @@ const REPORTED_GAPS: usize = 16;
 const TIPS: usize = 4;
 /// The skip notices that wait for their messages. The oldest makes room.
 const SKIPS: usize = 16;
-/// A message is late if one that is at most this many numbers further has been handed over.
-const NEAR: u64 = 1 << 20;
 /// How far a sender gets with a few restarts.
 const FEW_SKIPS: u64 = 1 << 42;
 

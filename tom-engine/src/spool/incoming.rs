@@ -72,12 +72,14 @@ impl Spool {
     }
 
     /// Whether a message has to go behind those of its sender that wait. `None` if none waits.
-    pub(crate) fn must_queue(&self, message: &Message) -> Option<bool> {
+    pub(crate) fn must_queue(&self, message: &Message, is_past_gap: bool) -> Option<bool> {
         let at = self.incoming.find(&message.from, message.port)?;
         let newest = self.incoming.queues[at].entries.back()?;
         let newest = Number::of(delivery_id(newest.id).reference);
-        // Most of what the core has restored had been handed over before the queue began.
-        Some(!message.restored || Number::of(message.id.reference).is_later_than(newest))
+        let number = Number::of(message.id.reference);
+        // What the core has restored was handed over before the queue began, unless it continues that.
+        let continues = number.is_soon_after(newest) || is_past_gap && number.is_later_than(newest);
+        Some(!message.restored || continues)
     }
 
     /// Returns whether the core may let go of the message. Without room here it keeps its place in the core's inbox,

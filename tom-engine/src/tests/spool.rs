@@ -248,6 +248,29 @@ fn a_message_that_goes_to_the_store_is_not_proven_before_it_is_durable() {
     assert!(!net.is_proven(2, id));
 }
 
+// Covers: ORD-10
+#[test]
+fn unread_messages_that_each_began_a_run_keep_their_order_across_a_restart() {
+    let mut net = nodes(&[1, 2]);
+    net.host(1).unread = Some(VecDeque::new());
+    let mut count = 0;
+    // Each restart compares those of the core with another one of the store.
+    for batch in [IN_CORE + 1, 1, 1, 1] {
+        for number in count..count + batch {
+            let id = net.send(2, 1, &numbered(number, 8));
+            net.run_until(60, |net| net.is_proven(2, id));
+        }
+        count += batch;
+        start(&mut net, 1);
+        net.run(1);
+    }
+    let now = net.now;
+    while net.host(1).read_one(now) {
+        net.drain();
+    }
+    assert_in_order(net.host(1), count);
+}
+
 #[test]
 fn a_message_counts_as_unread_while_it_is_read_back() {
     let mut net = nodes(&[1, 2]);
