@@ -18,6 +18,8 @@ use crate::world::class;
 
 const STEADY_PACE: Span = Span::from_secs(50);
 const FIRST_SLACK: Span = Span::from_secs(3_600);
+/// The longest *refused mail rest*.
+const LONGEST_REST: Span = Span::from_secs(600);
 
 /// What one user has decided.
 #[derive(Clone, Default)]
@@ -258,11 +260,15 @@ impl Scene<'_> {
         let is_slowed = has_flooded && !self.doors.is_unslowed(told.to);
         let setup = &host.machine.setup;
         // Without a spool, unread messages fill its inbox. Spec FLW-2, FLW-25.
-        if is_slowed || !setup.settings.durable || setup.config.spool.is_none() {
-            host.reads_from
-        } else {
-            Time::ZERO
+        if !is_slowed && setup.settings.durable && setup.config.spool.is_some() {
+            return Time::ZERO;
         }
+        // A named port sends no return notice, so what it has refused rests at its holders. Spec FLW-5, FLW-36.
+        let has_port = self.doors.ports.get(&number) != Some(&Port::default());
+        if has_port && told.accepted < host.reads_from {
+            return host.reads_from.plus(LONGEST_REST);
+        }
+        host.reads_from
     }
 
     /// Whether the named port of a message may have been closed for a while.

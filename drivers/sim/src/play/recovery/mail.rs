@@ -15,6 +15,9 @@ use crate::time::{Span, Time};
 
 /// Each holder has asked the others by then, twice. Spec CUS-9.
 pub(super) const TWO_ROUNDS: Span = Span::from_secs(30 * 60);
+/// A holder wipes a copy by its own clock, which the hunt draws up to a minute from its sender's. An expiry is also
+/// rounded down. Spec CUS-11.
+const CLOCK_ERROR: Span = Span::from_secs(61);
 
 struct Mail {
     number: u32,
@@ -173,7 +176,8 @@ impl Mail {
         });
         let is_readable = is_readable(scene, told, deposited);
         let is_erased = self.holders.keys().any(|holder| !holders.contains(holder));
-        if is_erased && is_readable && !has_arrived && !was_admitted(scene, self.number) {
+        let is_missing = !has_arrived && !was_admitted(scene, self.number);
+        if is_erased && is_readable && is_missing && scene.now().plus(CLOCK_ERROR) < told.ends {
             self.judge(
                 scene,
                 false,

@@ -160,10 +160,26 @@ impl Disk {
             return self.next_real_answer(clocks, by);
         }
         if self.fails {
-            return None;
+            return self.load_past_writes(by);
         }
         let (_, key, operation) = self.pending.pop_front_if(|(at, ..)| *at <= by)?;
         Some((key, self.carry_out(key, operation)))
+    }
+
+    /// A store that takes no writes still gives out what it has, or has been given. Spec DRV-51.
+    fn load_past_writes(&mut self, by: Time) -> Option<(StoreKey, Answer)> {
+        if self.is_unreadable() {
+            return None;
+        }
+        let mut due = self.pending.iter().take_while(|(at, ..)| *at <= by);
+        let place = due.position(|(.., operation)| matches!(operation, Operation::Load))?;
+        let (_, key, _) = self.pending.remove(place)?;
+        let record = match self.pending.range(..place).rfind(|(_, it, _)| *it == key) {
+            Some((.., Operation::Store(record))) => Some(record),
+            Some((.., Operation::Forget | Operation::Load)) => None,
+            None => self.records.get(&key),
+        };
+        Some((key, Answer::Loaded(record.map(|it| it.bytes.clone()))))
     }
 
     fn carry_out(&mut self, key: StoreKey, operation: Operation) -> Answer {
