@@ -248,6 +248,11 @@ impl Clock {
         self.checked.doubt.amount(now)
     }
 
+    /// Whether nothing has shown yet how long the node was off. Spec CON-32.
+    pub(crate) fn may_have_stood_still(&self, now: Instant) -> bool {
+        self.checked.doubt.may_have_stood_still(now)
+    }
+
     pub(crate) fn set_unconfirmed(&mut self, now: Instant, amount: Unconfirmed) {
         self.checked.doubt = Doubt::new(now, amount);
     }

@@ -27,6 +27,8 @@ pub(super) struct Doubt {
     stepped: u32,
     /// On the monotonic clock. All that the node had before has by then lived its longest life, whatever the time is.
     lapses: u32,
+    /// Whether a step ahead in this run has corrected the time.
+    has_caught_up: bool,
 }
 
 fn short(secs: u64) -> u32 {
@@ -39,6 +41,7 @@ impl Doubt {
             while_off: short(amount.while_off),
             stepped: short(amount.stepped),
             lapses: short(now.plus(MAX_LIFE).as_secs()),
+            has_caught_up: false,
         }
     }
 
@@ -53,6 +56,10 @@ impl Doubt {
         }
     }
 
+    pub(super) fn may_have_stood_still(&self, now: Instant) -> bool {
+        self.amount(now).secs() > 0 && !self.has_caught_up
+    }
+
     /// Returns the seconds that this step takes back of the time that seemed to pass while the node was off.
     pub(super) fn note_step(&mut self, now: Instant, by: i64) -> u64 {
         let mut amount = self.amount(now);
@@ -60,6 +67,7 @@ impl Doubt {
         if by > 0 {
             amount.stepped = amount.stepped.saturating_add(secs);
             *self = Self::new(now, amount);
+            self.has_caught_up = true;
             return 0;
         }
         let taken_back = secs.saturating_sub(amount.stepped).min(amount.while_off);

@@ -66,6 +66,28 @@ impl Messages<'_> {
         true
     }
 
+    /// Keeps a message back whose chosen life is over if the clock has stood still. `None`: it may leave. Spec CON-32.
+    #[cfg(feature = "open")]
+    #[inline]
+    pub(crate) fn await_second_clock(&mut self, cx: &Context<'_>, idx: Idx) -> Option<()> {
+        let message = self.outbox.get(idx);
+        let expiry = message.filter(|it| it.awaits_second_clock(cx))?.expiry;
+        // A device's next command leaves when this one is seen to have expired.
+        let left = u64::from(expiry).checked_sub(cx.unix()?);
+        let wait = left.map_or(MAX_LIFE, |left| Span::from_secs(left + 1));
+        self.wake_at(cx, idx, wait);
+        Some(())
+    }
+
+    /// Makes those messages due. Call it just before the time counts as confirmed.
+    #[cfg(feature = "open")]
+    pub(crate) fn wake_for_second_clock(&mut self, cx: &Context<'_>) {
+        let all = self.outbox.iter();
+        for (idx, _) in all.filter(|(_, it)| it.awaits_second_clock(cx)) {
+            self.timers.set(idx, cx.now);
+        }
+    }
+
     /// Ends a message that expired without a proof. Spec DLV-3.
     pub(crate) fn expire(
         &mut self,

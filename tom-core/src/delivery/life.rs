@@ -49,11 +49,13 @@ impl super::Message {
         })
     }
 
-    /// Whether an earlier run has chosen its life, so that only the wall clock tells how much is left.
+    /// Whether an earlier run has chosen its life, and the clock may have stood still since. Spec CON-32.
     #[cfg(feature = "open")]
-    pub(crate) fn has_earlier_chosen_life(&self) -> bool {
+    #[inline]
+    pub(crate) fn awaits_second_clock(&self, cx: &crate::context::Context<'_>) -> bool {
         let life = self.life.get();
         life.is_some_and(|life| life.is_chosen && life.earlier_expiry != 0)
+            && cx.clock.may_have_stood_still(cx.now)
     }
 
     /// How far its expiry follows a step, if its life must not grow. Spec CON-29.

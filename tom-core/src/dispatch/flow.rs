@@ -9,9 +9,9 @@ use crate::context::WORK;
 use crate::crypto::Suite;
 use crate::delivery::{Phase, Purpose, RetryCause, SEAL_OVERHEAD, STORE_AGAIN, attempts_spent};
 use crate::egress::{LinkRef, LocalJob};
-use crate::flow::{Lane, SendQueue};
 #[cfg(feature = "open")]
-use crate::flow::{Size, Ways, size_of_peer};
+use crate::flow::Ways;
+use crate::flow::{Lane, SendQueue};
 use crate::identity::{Keys, PublicKey};
 use crate::session::{ContactRef, SealRequest};
 use crate::time::Span;
@@ -86,17 +86,6 @@ pub(super) fn holds_doubted_life<K, C>(world: &mut World<'_, K, C>, idx: Idx) ->
         queue.exempt(now, idx);
     }
     Some(())
-}
-
-/// Whether a message is a command whose chosen life has ended if the clock has stood still. Spec CON-32.
-#[cfg(feature = "open")]
-#[inline]
-pub(super) fn awaits_second_clock<K, C>(world: &World<'_, K, C>, idx: Idx) -> bool {
-    world.delivery.outbox.get(idx).is_some_and(|message| {
-        message.has_earlier_chosen_life()
-            && world.cx.clock.unconfirmed(world.cx.now).secs() > 0
-            && size_of_peer(&world.session.contacts, message.contact) == Size::Small
-    })
 }
 
 /// Holds back a command that has expired, or while another leads. Returns whether it must not leave. Spec DEV-2.

@@ -178,9 +178,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return self.delivery.wake_at(&self.cx, idx, MAX_LIFE);
         }
         #[cfg(feature = "open")]
-        if flow::awaits_second_clock(self, idx) {
-            // It leads, so the next command leaves only when this one is seen to have expired.
-            return self.delivery.wake_at(&self.cx, idx, Span::from_secs(1));
+        if self.delivery.await_second_clock(&self.cx, idx).is_some() {
+            return;
         }
         let gateway = self.left_to_gateway(idx);
         let Some(message) = self.delivery.outbox.get(idx) else {

@@ -57,8 +57,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         let now = self.cx.now;
         if self.cx.clock.unconfirmed(now).secs() > 0 && clocks::has_witness(&self.cx) {
+            self.delivery.wake_for_second_clock(&self.cx);
             self.cx.clock.set_unconfirmed(now, Unconfirmed::default());
             self.clock_moved();
+            Concerns::on_message_accepted(self);
         }
         step.is_some()
     }

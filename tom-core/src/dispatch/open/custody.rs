@@ -182,6 +182,14 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
         let proof = message.map(|message| delivery::Proof::of(message, reference, secret));
         proof.map(|proof| self.delivery.remember(proof)).is_some()
     }
+
+    fn awaits_second_clock(&self, id: MessageId) -> bool {
+        let Some(Found::Live(idx)) = self.delivery.find_id(id) else {
+            return false;
+        };
+        let message = self.delivery.outbox.get(idx);
+        message.is_some_and(|it| it.awaits_second_clock(&self.cx))
+    }
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {

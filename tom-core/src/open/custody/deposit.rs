@@ -117,7 +117,8 @@ impl Custody<'_> {
         if fleeting || over || self.keeps(message.id) {
             return Due::Done;
         }
-        if message.direct_only(cx) || message.is_life_in_doubt() {
+        if message.direct_only(cx) || message.is_life_in_doubt() || message.awaits_second_clock(cx)
+        {
             return Due::Done;
         }
         // A link to a holder asks for another look. Spec CUS-24.

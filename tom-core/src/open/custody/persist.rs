@@ -143,8 +143,9 @@ fn restore_held<'a>(host: &mut impl Host<'a>, new: &NewItem<'_>) -> Option<()> {
     // The original may have recalled its message, and so have published the secret. Spec HRD-6.
     let may_be_recalled = host.lend().1.config.copied;
     let is_under_way = !may_be_recalled && host.remember_own(id, proof);
+    let may_leave = is_under_way && !host.awaits_second_clock(id);
     let (mut custody, cx, _, mut reach) = host.custody()?;
-    if is_under_way && custody.hold_again(cx, &mut reach, new) {
+    if may_leave && custody.hold_again(cx, &mut reach, new) {
         return Some(());
     }
     let withdrawn = Withdrawn::restored(id, proof, new.dst, new.expiry, Stage::Replaced);

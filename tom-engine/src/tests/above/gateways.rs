@@ -442,6 +442,29 @@ fn a_gateway_that_corrects_its_guest_prolongs_no_chosen_life() {
     assert_eq!(town.0.host(FRIEND).received, [&b"hello"[..], b"default"]);
 }
 
+// Covers: CON-32
+#[test]
+fn a_guest_gets_no_old_message_from_a_gateway_whose_clock_has_stood_still() {
+    let mut town = Town::of(0, 0..0);
+    town.start(SITE);
+    town.start(GUEST);
+    town.connect(serial(), SITE, [GUEST]);
+    town.prove(SITE, GUEST, 120);
+    town.0.stop(GUEST);
+    let short = Outgoing::new(key(GUEST), b"short").lifetime(Some(Span::from_secs(200)));
+    let now = town.0.now;
+    town.0.host(SITE).engine.send(now, short).unwrap();
+    town.0.send(SITE, GUEST, b"default");
+    town.0.run(30);
+    town.0.stop(SITE);
+    town.0.run(900);
+    town.start_with_clock(SITE, -900);
+    town.start_with_clock(GUEST, -900);
+    town.await_mail(GUEST, b"default", 120);
+    town.0.run(60);
+    assert_eq!(town.0.host(GUEST).received, [b"default"]);
+}
+
 // Covers: CON-31
 #[test]
 fn the_peer_of_a_carrier_confirms_a_clock_only_as_a_gateway() {
