@@ -1,7 +1,8 @@
 //! Answers CHECK, STORE and STORED, and the ACK or NACK of a held envelope. Spec: custody.
 
-use super::gateway::payer_of;
+use super::gateway::{link_of_guest, payer_of};
 use super::persist::{forgets, persist};
+use super::refusals::no_key;
 use super::replicate::note_progress;
 use super::routed::{asks_leaf_set, is_nearest};
 use super::timers::{SPREAD, TURN};
@@ -332,8 +333,13 @@ impl Custody<'_> {
             return false;
         }
         let is_unreadable = code == NackCode::NoKey && cx.config.policy().is_some();
-        if is_unreadable {
-            self.state.refusals.note(item);
+        let is_news = is_unreadable && self.state.refusals.note(item);
+        // A guest sends no copy of its own, so it would hear of this only in its next round. Spec GWY-7.
+        if HAS_SPARE_LINKS
+            && is_news
+            && let Some(at) = link_of_guest(cx, item.source, link)
+        {
+            cx.out.push_control(at, no_key(reference, item.expiry));
         }
         // A later run of the recipient may have the key. Spec LET-8.
         let may_be_read_later = code == NackCode::NoKey && arg == NO_KEY_FOR_NOW;

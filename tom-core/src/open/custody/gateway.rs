@@ -219,11 +219,14 @@ impl Custody<'_> {
         (payer, from): (Handle, LinkRef),
         reference: Reference,
     ) {
-        let is_guest =
-            |link: &Link| link.is_spare() && payer_of(link) == payer && link.id != from.id;
-        let link = cx.out.links_where(is_guest).next();
-        if let Some(at) = link.map(|(at, _)| at) {
+        if let Some(at) = link_of_guest(cx, payer, from) {
             self.give_proof(cx, at, reference);
         }
     }
+}
+
+/// A link other than `from` to the guest that is this payer.
+pub(super) fn link_of_guest(cx: &Context<'_>, payer: Handle, from: LinkRef) -> Option<LinkRef> {
+    let is_guest = |link: &Link| link.is_spare() && payer_of(link) == payer && link.id != from.id;
+    Some(cx.out.links_where(is_guest).next()?.0)
 }

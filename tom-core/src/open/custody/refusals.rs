@@ -1,4 +1,4 @@
-//! Mail that its recipient could not read. Its sender hears of that when it next asks. Spec LET-5.
+//! Mail that its recipient could not read. Its sender hears of that when it next asks, and a guest at once. Spec LET-5.
 
 use alloc::collections::VecDeque;
 
@@ -23,18 +23,20 @@ struct Refusal {
 pub(super) struct Refusals(VecDeque<Refusal>);
 
 impl Refusals {
-    pub(super) fn note(&mut self, item: &Item) {
-        self.add(Refusal {
-            reference: item.reference,
-            dst: item.dst,
-            expiry: item.expiry,
-        });
+    /// Returns whether that is news.
+    pub(super) fn note(&mut self, item: &Item) -> bool {
+        let is_news = self.find(item.reference).is_none();
+        if is_news {
+            self.add(Refusal {
+                reference: item.reference,
+                dst: item.dst,
+                expiry: item.expiry,
+            });
+        }
+        is_news
     }
 
     fn add(&mut self, new: Refusal) {
-        if self.find(new.reference).is_some() {
-            return;
-        }
         let of_recipient = self.0.iter().filter(|old| old.dst == new.dst);
         if of_recipient.count() >= PER_RECIPIENT {
             let oldest = self.0.iter().position(|old| old.dst == new.dst);
@@ -58,6 +60,15 @@ impl Refusals {
     }
 }
 
+pub(super) const fn no_key(reference: Reference, expiry: u32) -> LinkJob {
+    LinkJob::Nack {
+        reference,
+        code: NackCode::NoKey.code(),
+        arg: 0,
+        expiry,
+    }
+}
+
 impl Custody<'_> {
     pub(super) fn tell_refusal(
         &self,
@@ -72,13 +83,7 @@ impl Custody<'_> {
         let code = NackCode::NoKey.code();
         let mut frame = [0; 64];
         if let Via::Link(at) = via {
-            let nack = LinkJob::Nack {
-                reference,
-                code,
-                arg: 0,
-                expiry,
-            };
-            cx.out.push_control(at, nack);
+            cx.out.push_control(at, no_key(reference, expiry));
         } else if let Encoded::Done(len) = cx.encode_nack(reference, code, 0, expiry, &mut frame) {
             ring.reply(cx, via, frame.get(..len).unwrap_or_default());
         }

@@ -219,6 +219,22 @@ fn a_friend_gets_the_mail_of_a_guest_that_has_switched_off() {
     }
 }
 
+// Covers: GWY-7
+#[test]
+fn a_guest_hears_at_once_that_its_mail_was_unreadable() {
+    for way in [Way::Line, Way::BusBehindLine] {
+        let mut town = Town::with_guest(way, 0);
+        town.prove(GUEST, FRIEND, 300);
+        town.0.stop(FRIEND);
+        town.0.disks.remove(&FRIEND);
+        let id = town.0.send(GUEST, FRIEND, b"later");
+        // The pause between the guest's rounds has grown by then.
+        town.0.run(900);
+        town.start(FRIEND);
+        town.0.run_until(20, |net| net.is_proven(GUEST, id));
+    }
+}
+
 #[test]
 fn a_site_deposits_the_mail_of_its_guests_before_it_stops() {
     let mut town = Town::with_guest(Way::BusBehindLine, 0);

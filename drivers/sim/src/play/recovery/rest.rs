@@ -82,8 +82,8 @@ impl Rest {
         let running = nodes.filter(|node| scene.sim.runs(*node)).count() as u64;
         let each = (bytes - meter.bytes) / now.since(meter.since).as_secs() / running.max(1);
         scene.sim.tap.count("check", "rest", 1);
-        // One search or one repeated hand-over may fall into a time of rest, but not one into each. Spec CUS-15.
-        let is_excused = (meter.has_punched || meter.has_waiting) && !self.was_excessive;
+        // One search may fall into a time of rest, but not one into each.
+        let is_excused = meter.has_punched && !self.was_excessive;
         self.was_excessive = each > BYTES_PER_SECOND;
         if self.was_excessive && !is_excused {
             let what = format!("each node sends {each} bytes a second at rest");
