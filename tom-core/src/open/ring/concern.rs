@@ -31,6 +31,8 @@ pub(crate) trait Host<'a>: Node<'a> {
     fn neighbours_changed(&mut self);
     /// The neighbour on this link relays to `dst`.
     fn route_found(&mut self, dst: Handle, at: LinkRef);
+    /// The same, if only the peer record of `dst` says so. That outlasts a node that has left.
+    fn route_on_record(&mut self, dst: Handle, at: LinkRef);
     /// This neighbour's list has new entries, with these heads of handles.
     fn listed(&mut self, at: LinkRef, heads: &[u32]);
     /// Sends an empty message over a link, and returns the proof that it is to bring.

@@ -58,7 +58,7 @@ pub(super) fn dial_relays<'a>(
             continue;
         };
         match routing.well_linked_to(cx, key.handle()) {
-            Some(at) => host.route_found(dst, at),
+            Some(at) => host.route_on_record(dst, at),
             None => drop(ring.peers.dial_at(cx, routing, key, &packed, Some(dst))),
         }
     }
