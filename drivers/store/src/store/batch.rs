@@ -116,8 +116,8 @@ impl Batch {
         self.puts.reverse();
     }
 
-    /// Takes all changes but the node's new messages, which are not accepted yet. Earlier messages need these changes
-    /// to leave. `None`: a post or a transfer has changed, which may count on a new message. Spec DRV-51.
+    /// Takes all changes but the node's new messages and held envelopes, which are not accepted yet. Earlier messages
+    /// need these changes to leave. `None`: a post or a transfer has changed, which may count on a new message. Spec DRV-51.
     pub(super) fn take_all_but_new_messages(
         &mut self,
         is_stored: impl Fn(&Key) -> bool,
@@ -125,10 +125,7 @@ impl Batch {
         let may_depend = |key: StoreKey| {
             key.is_above() && !key.is_decision() && !key.is_outcome() && key != StoreKey::BARRIER
         };
-        let is_new = |key: &Key, change: &Change| {
-            let [_, id @ ..] = key;
-            Mail::is_written_by_program(key, change) && !Mail::Own.keys(id).iter().any(&is_stored)
-        };
+        let is_new = |key: &Key, change: &Change| Mail::is_new(key, change, &is_stored);
         let has_new = self.changes.iter().any(|(key, change)| is_new(key, change));
         if !has_new || self.changes.keys().any(|key| may_depend(StoreKey(*key))) {
             return None;

@@ -19,22 +19,23 @@ impl Mail {
         both.find(|mail| mail.kinds().contains(kind))
     }
 
-    /// Whether a record is a message of the application's. The core's own, such as a request for a session, are what
-    /// lets those leave.
-    pub(super) fn is_written_by_program(key: &Key, change: &Change) -> bool {
-        let Some(kept) = change.as_ref().filter(|_| Self::of(key) == Some(Self::Own)) else {
+    /// Whether a change adds a message of the application's, or an envelope to custody. A message that only moves from
+    /// the spool to the core does not. The core's own, such as a request for a session, are what lets those leave.
+    pub(super) fn is_new(key: &Key, change: &Change, is_stored: impl Fn(&Key) -> bool) -> bool {
+        let Some(kept) = change else {
             return false;
         };
-        RecordKey::from_bytes(*key).is_none_or(|key| {
-            let (version, bytes) = (kept.version, &kept.bytes[..]);
-            Record {
-                key,
-                version,
-                bytes,
-            }
-            .addressee()
-            .is_some()
-        })
+        let of_core = RecordKey::from_bytes(*key).map(|key| Record {
+            key,
+            version: kept.version,
+            bytes: &kept.bytes,
+        });
+        if Self::of(key) != Some(Self::Own) {
+            return of_core.is_some_and(|it| it.is_held_envelope()) && !is_stored(key);
+        }
+        let [_, id @ ..] = key;
+        of_core.is_none_or(|it| it.addressee().is_some())
+            && !Self::Own.keys(id).iter().any(is_stored)
     }
 
     /// The kind of its record in the core, and in the engine's spool.

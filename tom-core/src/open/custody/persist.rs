@@ -28,6 +28,16 @@ const fn custody_key(reference: Reference) -> RecordKey {
     }
 }
 
+impl Record<'_> {
+    /// Whether this is the record of an envelope in custody. No other record depends on it. Spec DRV-51.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_held_envelope(&self) -> bool {
+        self.key.kind == RecordKind::Custody
+            && matches!(read_record(self.bytes), Some(Restored::Held { .. }))
+    }
+}
+
 /// Returns a function that removes an envelope's record.
 pub(super) fn forgets(config: &Settings, out: &mut Egress<'_>) -> impl FnMut(Reference) {
     let keeps = config.keeps_records();

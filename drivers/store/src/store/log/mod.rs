@@ -403,10 +403,11 @@ impl Log {
         if steps.is_empty() {
             return Ok(());
         }
-        let is_own = |step: &Step<'_>| {
-            step.replaced.is_none() && Mail::is_written_by_program(step.key, step.change)
+        let has_new = |log: &Self| {
+            let is_new = |step: &Step<'_>| Mail::is_new(step.key, step.change, |key| log.has(key));
+            steps.iter().any(is_new)
         };
-        let reserve = self.check_room(bytes, after, || steps.iter().any(is_own))?;
+        let reserve = self.check_room(bytes, after, has_new)?;
         // In the order of the file, so that each block is read once.
         steps.sort_by_key(|step| step.replaced);
         let written = self.write(&steps, reserve);

@@ -52,15 +52,16 @@ impl Usage {
         block::sealed_len(self.bytes) + self.reserve()
     }
 
-    /// The free bytes that a commit has to leave. Only a renewal frees space, and it needs some. Own messages are
-    /// refused first and received ones next, so that there is room for the records that let the others leave.
+    /// The free bytes that a commit has to leave. Only a renewal frees space, and it needs some. Own messages and
+    /// held envelopes are refused first, and received ones next, so that there is room for the records that let the
+    /// others leave.
     ///
     /// For those records, `removed` bytes count as free: a new key has many waiting messages written again at once.
-    fn margin_after(self, before: Self, removed: u64, has_own: bool) -> u64 {
+    fn margin_after(self, before: Self, removed: u64, has_new: bool) -> u64 {
         let len = self.renewed_len();
         if self.bytes <= before.bytes {
             0
-        } else if has_own && self.own_messages > before.own_messages {
+        } else if has_new {
             len + len / 2
         } else if self.received_messages > before.received_messages {
             len + len * 3 / 8
@@ -86,13 +87,13 @@ impl Log {
         self.free.saturating_add(self.zeroed)
     }
 
-    /// Refuses a commit with so many bytes of changes, or returns the zeros that have to follow it. `has_own` says
-    /// whether it writes a message of the application's.
+    /// Refuses a commit with so many bytes of changes, or returns the zeros that have to follow it. `has_new` says
+    /// whether it adds [new mail](Mail::is_new).
     pub(super) fn check_room(
         &mut self,
         bytes: u64,
         after: Usage,
-        has_own: impl Fn() -> bool,
+        has_new: impl Fn(&Self) -> bool,
     ) -> io::Result<u64> {
         self.measure_free();
         let needed = block::sealed_len(bytes) + after.reserve();
@@ -104,8 +105,8 @@ impl Log {
         let removed = (self.len + bytes).saturating_sub(after.bytes);
         let left = self.free.checked_sub(growth);
         // Only a commit that is short of room is looked into.
-        let margin = |has_own| after.margin_after(self.usage, removed, has_own);
-        let left = left.filter(|left| *left >= margin(true) || *left >= margin(has_own()));
+        let margin = |has_new| after.margin_after(self.usage, removed, has_new);
+        let left = left.filter(|left| *left >= margin(true) || *left >= margin(has_new(self)));
         self.free = left.ok_or_else(no_room)?;
         Ok(after.reserve())
     }

@@ -123,6 +123,33 @@ fn own_messages_that_have_filled_the_disk_can_leave_while_the_next_is_refused() 
 }
 
 #[test]
+fn an_own_message_that_only_gets_another_key_needs_no_room_for_new_mail() {
+    let mut bench = Bench::new(false);
+    let [old, new] = Mail::Own.keys(&[0xff; 16]);
+    bench.serve(puts(&[(old, LEN)]));
+    fill(&mut bench, Mail::Own);
+    bench.kill();
+    bench.start();
+    let request = key(RecordKind::Outbox.code(), 9_000);
+    let mut moving = puts(&[(new, LEN), (request, LEN)]);
+    moving.changes.insert(old, None);
+    bench.serve(moving);
+    assert!(bench.durable.contains(&new) && bench.durable.contains(&request));
+}
+
+#[test]
+fn envelopes_that_find_no_room_in_custody_hold_up_no_session() {
+    let mut bench = Bench::new(false);
+    fill(&mut bench, Mail::Own);
+    bench.kill();
+    bench.start();
+    let deposited = key(RecordKind::Custody.code(), 0);
+    bench.serve(puts(&[(deposited, 200_000)]));
+    bench.serve(puts(&[(SESSION, 500)]));
+    assert!(bench.durable.contains(&SESSION) && !bench.durable.contains(&deposited));
+}
+
+#[test]
 fn what_waits_for_a_full_disk_does_not_grow_with_changes_that_undo_each_other() {
     let mut bench = Bench::new(false);
     bench.machine.leave_free(0);
