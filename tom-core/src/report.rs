@@ -124,6 +124,9 @@ pub struct UnsettledMessage {
     /// Whether the recipient's size limit, which was unknown when the message was accepted, rules it out. Spec ENV-8.
     #[doc(hidden)]
     pub is_too_long: bool,
+    /// Whether it stays back because the clock cannot tell how long the node was off. Spec CON-26, CON-30, CON-32.
+    #[doc(hidden)]
+    pub awaits_clock: bool,
 }
 
 impl UnsettledMessage {
@@ -144,6 +147,7 @@ impl UnsettledMessage {
             awaits_key: false,
             requires_key: false,
             is_too_long: false,
+            awaits_clock: false,
         }
     }
 }

@@ -22,6 +22,8 @@ const NO_LINK: &str = "this node has no link to any other; join by an invite";
 const NO_ANSWER: &str =
     "this node has no link to any other, since nobody whom it has joined answers";
 const NO_WAY: &str = "no way to its recipient is known; they may be away, or you need their invite";
+const NO_SECOND_CLOCK: &str = "its life may have ended while this node was off; it waits until a neighbour on \
+    another machine confirms the clock";
 
 /// What no link would mend comes first. A key is named only if the message could leave with it.
 pub(super) fn explain(
@@ -37,6 +39,9 @@ pub(super) fn explain(
     if pair.pinned && pair.peer_is_classical {
         let why = "its recipient had post-quantum encryption and now answers without";
         return (Code::AwaitsUnpin, why);
+    }
+    if message.awaits_clock {
+        return (Code::AwaitsRoute, NO_SECOND_CLOCK);
     }
     let wait = if message.awaits_key {
         Wait::PairKey

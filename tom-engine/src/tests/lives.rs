@@ -219,6 +219,10 @@ fn commands_with_a_chosen_life_leave_in_order_once_a_second_clock_confirms_the_t
     story.write("shut", Some(HOUR));
     story.restart_ann(60, 0);
     assert!(story.meet().is_empty());
+    let Ok(Reply::Outbox(waiting)) = story.net.call(ANN, crate::api::request::Outbox::new()) else {
+        panic!("no outbox");
+    };
+    assert!(waiting[0].reason.contains("confirms the clock"));
     (story.net).start(WITNESS, Settings::default(), Config::default());
     story.net.keep(ANN, WITNESS);
     story.net.run(10);

@@ -4,17 +4,18 @@ use alloc::vec::Vec;
 
 use crate::api::Policy;
 use crate::bounded::Idx;
+use crate::context::Context;
 use crate::delivery::{Found, Messages, Purpose};
 use crate::dispatch::World;
 use crate::open::custody::Custody;
 use crate::report::UnsettledMessage;
 use crate::session::{Sealing, Sessions};
-use crate::time::{Instant, UnixTime};
+use crate::time::UnixTime;
 use crate::wire::MessageId;
 
 /// The outbox, read together with the sessions and custody.
 pub(crate) struct Unsettled<'b, 'a> {
-    now: Instant,
+    cx: &'b Context<'a>,
     session: &'b Sessions<'a>,
     delivery: &'b Messages<'a>,
     custody: Option<Custody<'b>>,
@@ -23,7 +24,7 @@ pub(crate) struct Unsettled<'b, 'a> {
 impl<'a, K, C> World<'a, K, C> {
     pub(crate) fn unsettled(&mut self) -> Unsettled<'_, 'a> {
         Unsettled {
-            now: self.cx.now,
+            cx: &self.cx,
             session: &self.session,
             delivery: &self.delivery,
             custody: self.open.custody(),
@@ -59,13 +60,16 @@ impl Unsettled<'_, '_> {
             .map(|custody| custody.copies(message.id))
             .unwrap_or_default();
         let len = message.envelope.len();
+        let is_set_aside = self.cx.clock.unconfirmed(self.cx.now).while_off > 0
+            && message.position.is_restored()
+            && self.cx.unix() > Some(message.expiry.into());
         let policy = message.cover.get().and_then(|cover| cover.policy);
         Some(UnsettledMessage {
             id: message.id,
             to: self.session.contacts.get(message.contact)?.key,
             state: message.state,
             wait: message.wait(),
-            age: self.now.since(message.accepted),
+            age: self.cx.now.since(message.accepted),
             end: UnixTime::from_secs(message.expiry.into()),
             len,
             holders: copies.holders,
@@ -79,6 +83,9 @@ impl Unsettled<'_, '_> {
             requires_key: policy == Some(Policy::Require),
             is_too_long: !message.is_sealed()
                 && self.session.is_too_long(message.contact, len as usize),
+            awaits_clock: is_set_aside
+                || message.is_life_in_doubt()
+                || message.awaits_second_clock(self.cx),
         })
     }
 }
