@@ -58,6 +58,27 @@ fn club() -> (Person, Person) {
     (ann, ben)
 }
 
+// Covers: GRP-31
+#[cfg(unix)]
+#[test]
+fn posts_stay_unread_if_the_reader_of_a_pipe_ends_early() {
+    let (ann, ben) = club();
+    for text in ["one", "two", "three"] {
+        ann.ok(&["group", "post", "club", text, "--wait", "60"]);
+    }
+    let unread = || lines(&ben, &["group", "list"])[0]["unread"].clone();
+    let mut command = tom();
+    command.args(["--data", ben.dir.text(), "group", "read", "club"]);
+    let mut process = command.stdout(Stdio::piped()).spawn().unwrap();
+    let mut output = std::io::BufReader::new(process.stdout.take().unwrap());
+    std::io::BufRead::read_line(&mut output, &mut String::new()).unwrap();
+    drop(output);
+    process.wait().unwrap();
+    assert_eq!(unread(), 3);
+    assert_eq!(texts(&ben).len(), 3);
+    assert_eq!(unread(), 0);
+}
+
 #[test]
 fn members_read_the_same_posts_and_their_text_stays_text() {
     let (ann, ben) = club();

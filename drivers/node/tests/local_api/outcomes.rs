@@ -95,6 +95,10 @@ fn a_proof_that_no_client_has_got_outlasts_a_restart_and_one_that_was_answered_d
     assert_eq!(unseen(&mut api), [proven.clone(), recalled.clone()]);
     let path = api.ask(json!({ "do": "path", "id": proven }));
     assert_eq!(path["state"], "delivered");
+    let mut unread = crate::common::tom();
+    unread.args(["--data", dir.text(), "outbox", "--ended"]);
+    let without_reader = std::io::pipe().unwrap().1;
+    unread.stdout(without_reader).status().unwrap();
     assert_eq!(unseen(&mut api), [recalled]);
     assert_eq!(dir.run(&["outbox", "--ended"]).1.lines().count(), 1);
     assert!(unseen(&mut api).is_empty());

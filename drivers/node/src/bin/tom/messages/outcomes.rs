@@ -1,10 +1,13 @@
 //! `tom outbox --ended`: how the messages have ended whose outcome no program has seen.
 
+use std::collections::HashSet;
+
 use serde_json::json;
 use tom::api::reply::Ended;
 use tom::api::{Code, request};
 
-use crate::shared::control::Connection;
+use crate::shared::control::{Answer, Connection};
+use crate::shared::output::reader::Reader;
 use crate::shared::output::say;
 use crate::shared::people::who::Directory;
 use crate::shared::{Common, DONE, decisions};
@@ -15,9 +18,22 @@ const MOST_NOTES: usize = 20;
 pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     let mut node = Connection::find(common).await?;
     let people = Directory::ask(&common.dir()?, node.as_mut()).await?;
-    for ended in decisions::list(common, request::Outcomes::new().seen(true)).await? {
-        common.report(&ended, describe(&ended, &people));
-    }
+    let reader = Reader::open()?;
+    let line = |ended: &Answer<Ended>| {
+        if common.json {
+            ended.to_string()
+        } else {
+            describe(ended, &people)
+        }
+    };
+    let unseen = decisions::list(common, request::Outcomes::new()).await?;
+    reader.read_all(unseen.iter().map(line)).await?;
+    // Only now are they seen. Spec DRV-52.
+    let shown: HashSet<_> = unseen.iter().map(|ended| ended.id.to_string()).collect();
+    let all = decisions::read(common, request::Outcomes::new().seen(true)).await?;
+    let mut ended_meanwhile = all.into_items();
+    ended_meanwhile.retain(|ended| !shown.contains(&ended.id.to_string()));
+    reader.read_all(ended_meanwhile.iter().map(line)).await?;
     Ok(DONE)
 }
 

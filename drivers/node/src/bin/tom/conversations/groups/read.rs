@@ -14,6 +14,7 @@ use tom::api::{Code, Hex, request};
 use super::named::{Group, GroupArg};
 use crate::messages::transfer;
 use crate::shared::control::{Answer, add_fields, patience};
+use crate::shared::output::reader::Reader;
 use crate::shared::output::say;
 use crate::shared::output::text::{clock, columns, message};
 use crate::shared::people::who;
@@ -155,20 +156,24 @@ pub(super) fn shown(head: &str, bytes: &Hex) -> String {
 }
 
 pub(super) async fn read(common: &Common, args: ReadArgs) -> anyhow::Result<u8> {
+    let reader = Reader::open()?;
     let mut group = args.group.open(common).await?;
     let people = who::Directory::ask(&common.dir()?, Some(&mut group.node)).await?;
     let mut cursor = Cursor::default();
     let mut posts = cursor.catch_up(&mut group).await?;
+    let line = |read: &ReadPost| {
+        let post = &read.post;
+        if common.json {
+            return people.json_about(&post.author, &post.json).to_string();
+        }
+        let author = people.name(&post.author.to_string());
+        read.shown(&format!("{} {} {author}", post.id, clock(written(post))))
+    };
     let mut ended = ending::requested(false);
     loop {
-        for read in &posts {
-            if common.json {
-                say::write(people.json_about(&read.post.author, &read.post.json))?;
-            } else {
-                let author = people.name(&read.post.author.to_string());
-                let time = clock(written(&read.post));
-                say::write(read.shown(&format!("{} {time} {author}", read.post.id)))?;
-            }
+        tokio::select! {
+            read = reader.read_all(posts.iter().map(line)) => read?,
+            () = &mut ended => return Ok(DONE),
         }
         if !args.follow {
             cursor.confirm(&mut group).await?;
