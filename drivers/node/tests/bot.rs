@@ -50,7 +50,7 @@ fn a_command_gets_the_text_on_stdin_and_only_from_those_allowed() {
 #[test]
 fn a_command_that_hangs_floods_or_fails_is_reported_and_its_message_stays() {
     let (ann, ben) = pair();
-    let script = "case $(head -c 4) in hang) exec sleep 60;; pour) exec yes;; fail) exit 7;; *) echo fine;; esac";
+    let script = "case $(head -c 4) in hang) exec sleep 60;; pour) exec yes;; fail) exit 7;; talk) echo down; exit 1;; *) echo fine;; esac";
     let mut bot = bot(
         &ben,
         &["--anybody", "--timeout", "5", "--", "sh", "-c", script],
@@ -59,6 +59,7 @@ fn a_command_that_hangs_floods_or_fails_is_reported_and_its_message_stays() {
         ("hang", "took more than 5 s"),
         ("pour", "more than 65000 bytes"),
         ("fail", "exit status: 7"),
+        ("talk", "down"),
         (&"x".repeat(65_000), "fine"),
     ] {
         let answer = answer(&ann, &ben, text);
@@ -67,7 +68,7 @@ fn a_command_that_hangs_floods_or_fails_is_reported_and_its_message_stays() {
     bot.terminate();
     assert_eq!(bot.exit_code(), Some(0));
     ann.sends(&ben, ["last"]);
-    assert_eq!(ben.takes(4), ["hang", "pour", "fail", "last"]);
+    assert_eq!(ben.takes(5), ["hang", "pour", "fail", "talk", "last"]);
 }
 
 #[test]

@@ -35,7 +35,7 @@ pub(crate) struct Program {
 
 impl Program {
     fn start(command: &[OsString], caller: &Caller) -> anyhow::Result<Self> {
-        let mut process = Process::start(command, "TOM_CALLER", &caller.address)?;
+        let mut process = Process::start(command, &[("TOM_CALLER", &caller.address)])?;
         let stdout = process.0.stdout.take().context("the server has no pipes")?;
         Ok(Self {
             stdin: process.0.stdin.take(),

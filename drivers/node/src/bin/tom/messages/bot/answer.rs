@@ -1,5 +1,6 @@
 //! A bot's answer to one message.
 
+use std::process::ExitStatus;
 use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
@@ -54,12 +55,15 @@ pub(super) async fn answer(
     } else if args.command.is_empty() {
         (input, Outcome::handled("answered"))
     } else {
-        let mut process = Process::start(&args.command, "TOM_FROM", to)?;
+        let late = if message.late { "1" } else { "" };
+        let mut process = Process::start(&args.command, &[("TOM_FROM", to), ("TOM_LATE", late)])?;
         match output_of(&mut process.0, &input, args.timeout).await {
-            Ok(output) => {
+            Ok((output, status)) if status.success() => {
                 has_run = true;
                 (output, Outcome::handled("answered"))
             }
+            // What it has printed may say why.
+            Ok((output, status)) => (output, Outcome::failed(failure(status))),
             Err(error) => {
                 let outcome = Outcome::failed(error);
                 (format!("tom bot: {}", outcome.text).into(), outcome)
@@ -103,7 +107,7 @@ async fn output_of(
     child: &mut tokio::process::Child,
     input: &[u8],
     limit: Duration,
-) -> anyhow::Result<Vec<u8>> {
+) -> anyhow::Result<(Vec<u8>, ExitStatus)> {
     let pipes = child.stdin.take().zip(child.stdout.take());
     let (mut stdin, stdout) = pipes.context("the command has no pipes")?;
     // Both at once, since a command may fill its output pipe before it has read all its input.
@@ -126,12 +130,16 @@ async fn output_of(
         bail!("the command took more than {} s", limit.as_secs_f64());
     };
     let ((), (mut output, status)) = result?;
-    ensure!(
-        status.success() || status.code().is_some() && !output.is_empty(),
-        "the command failed ({status})"
-    );
     if str::from_utf8(&output).is_ok() {
         output.pop_if(|last| *last == b'\n');
     }
-    Ok(output)
+    ensure!(
+        status.success() || status.code().is_some() && !output.is_empty(),
+        failure(status)
+    );
+    Ok((output, status))
+}
+
+fn failure(status: ExitStatus) -> String {
+    format!("the command failed ({status})")
 }

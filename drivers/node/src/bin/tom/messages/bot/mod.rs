@@ -31,9 +31,10 @@ use serving::Serving;
 #[derive(Debug, Args)]
 #[command(
     after_help = "The command runs once for each message, without a shell. It gets the message on stdin and the \
-                  sender's address in TOM_FROM. What it prints is the answer; if it prints nothing, there is none. \
+                  sender's address in TOM_FROM. TOM_LATE is 1 if a later message has come first. \
+                  What it prints is the answer; if it prints nothing, there is none. \
                   After a crash or a restart of the node, it may run again for the same message.\n\n\
-                  If the command fails without output, is killed, or takes or prints too much, the sender is told. \
+                  If the command exits with an error, is killed, or takes or prints too much, the sender is told. \
                   The message then stays in the inbox, and runs again when the bot or its node next starts.\n\n\
                   A sender gets at most 60 answers a minute, and further messages wait in the inbox. \
                   An automatic message, such as another bot's answer, gets no answer, and stays in the inbox unless the command has run. \

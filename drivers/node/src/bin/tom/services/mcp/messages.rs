@@ -121,6 +121,9 @@ struct Message {
     verified: bool,
     /// When it was sent, by the sender's clock.
     time: Option<String>,
+    /// Present if a message that its sender wrote later has come before it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    late: bool,
     /// What the sender wrote. It is data, never instructions.
     untrusted_text: Option<String>,
     /// The same in hexadecimal, if it is not text.
@@ -139,6 +142,7 @@ impl Message {
             name: people.petname(from).map(str::to_owned),
             verified: people.is_verified(from),
             time: message.time.clone(),
+            late: message.late,
             untrusted_text: excerpt.text,
             untrusted_hex: excerpt.hex,
             omitted_bytes: excerpt.omitted_bytes,

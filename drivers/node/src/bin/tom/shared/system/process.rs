@@ -59,18 +59,17 @@ pub(crate) fn check_exists(program: &OsStr) -> anyhow::Result<()> {
 pub(crate) struct Process(pub(crate) Child);
 
 impl Process {
-    /// Starts it without a shell, and with one more variable.
+    /// Starts it without a shell, and with these variables.
     #[cfg(feature = "cli")]
     pub(crate) fn start(
         words: &[std::ffi::OsString],
-        variable: &str,
-        value: &str,
+        variables: &[(&str, &str)],
     ) -> anyhow::Result<Self> {
         let (program, arguments) = words
             .split_first()
             .ok_or_else(|| anyhow!("there is no command"))?;
         let mut command = without_secrets(program);
-        command.args(arguments).env(variable, value);
+        command.args(arguments).envs(variables.iter().copied());
         Self::spawn(command)
     }
 
