@@ -18,6 +18,8 @@ from .files import FILE_COUNTS, MEGABYTES, SMALL_FILE_BYTES, Outcome
 from .nodes import HOMES, Network, Turn
 
 ROUNDS = 5
+# For contenders that differ by a few percent.
+CLOSE_ROUNDS = 21
 WINDOWS = (1, 16, 256)
 FAULTS = (Failure, OSError, ValueError, IndexError, subprocess.CalledProcessError)
 
@@ -111,19 +113,19 @@ def versions(others: list[Path]) -> Iterator[Row]:
 
 def release() -> Iterator[Row]:
     def contender(name: str, *command: str | Path) -> Contender:
-        return Contender(name, lambda it: it.start_ends(command), 1_000)
+        return Contender(name, lambda it: it.start_ends(command), 400)
 
     builds = {"the previous release": programs.previous_source(), "this checkout": programs.ROOT}
     sdks = {name: programs.sdks(source) for name, source in builds.items()}
     for language in ("Rust", "Python"):
         for remark, words in (("with stores", ["stored"]), ("without stores", [])):
             contenders = [contender(name, *commands[language], *words) for name, commands in sdks.items()]
-            yield from take_turns(contenders, f"in {language} {remark}")
+            yield from take_turns(contenders, f"in {language} {remark}", CLOSE_ROUNDS)
 
 
-def take_turns(contenders: list[Contender], path: str = "over a relay") -> Iterator[Row]:
+def take_turns(contenders: list[Contender], path: str = "over a relay", rounds: int = ROUNDS) -> Iterator[Row]:
     try:
-        for window in (None, *WINDOWS * (ROUNDS + 1)):
+        for window in (None, *WINDOWS * (rounds + 1)):
             for contender in contenders:
                 contender.attempt(window)
     finally:

@@ -25,8 +25,9 @@ PATIENCE = 60
 
 
 def spawn(*command: str | Path) -> Process:
-    # The library would otherwise run with the user's own identity.
-    return Process(*command, patience_s=PATIENCE, env={"BESIDE": str(HOMES), "XDG_DATA_HOME": str(HOMES)})
+    # The library would otherwise run with the user's own identity, and link to the other nodes of that folder.
+    own = tempfile.mkdtemp(dir=HOMES)
+    return Process(*command, patience_s=PATIENCE, env={"BESIDE": str(HOMES), "XDG_DATA_HOME": own})
 
 
 def cpu_seconds(process: Process) -> float:
