@@ -129,7 +129,11 @@ fn two_bots_stop_answering_each_other() {
     ann.ok(&["send", "--wait", "60", "ben", "ping"]);
     assert_eq!(bens.next().unwrap()["outcome"], "answered");
     let outcome = &anns.next().unwrap()["outcome"];
-    assert!(outcome.to_string().contains("it is automatic itself"));
+    let kept = "the message stays in the inbox, and may run again";
+    assert_eq!(
+        *outcome,
+        format!("no answer: it is automatic itself; {kept}")
+    );
     // An answer of Ann's bot would have come before this.
     ann.ok(&["send", "--wait", "60", "ben", "last"]);
     assert_eq!(status(&ann.dir)["counters"]["sent"], 2);
