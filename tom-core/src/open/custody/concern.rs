@@ -42,9 +42,7 @@ pub(crate) trait Host<'a>: ring::Host<'a> + Lend<'a, Store> {
     /// A deposited envelope was read back, and can prove its message. False: the message is settled.
     fn remember_own(&mut self, id: MessageId, proof: Proof) -> bool;
     /// Whether no copy of this message may leave before the time is confirmed. Spec CON-32.
-    fn awaits_second_clock(&self, _id: MessageId) -> bool {
-        false
-    }
+    fn awaits_second_clock(&self, id: MessageId) -> bool;
 }
 
 impl Concern for Custody<'_> {
