@@ -55,11 +55,15 @@ pub(crate) async fn here(shared: Arc<Shared>) {
     {
         link.give_up();
     }
+    // Quinn 0.11 panics if a connection finds a stateless reset and then the rebind in its queue: it reports a new
+    // reset token for a connection that has drained. So all queues run empty first.
+    let pause = shared.sockets.pause_reading();
     tokio::time::sleep(LAST_WORDS).await;
     // The same port through a new handle: every link then shows itself from where it is now, under
     // a connection id that does not tell it is the same.
     let again = shared.sockets.merged();
     let _the_old_one_still_works = again.and_then(|socket| shared.endpoint.rebind_abstract(socket));
+    drop(pause);
     shared.network.notify_waiters();
     for link in links {
         tokio::spawn(async move { link.doubt().await });

@@ -3,9 +3,10 @@
 use std::net::UdpSocket;
 use std::time::Duration;
 
+use crate::common::proxy::{Proxy, replay};
 use crate::common::timed::assert_within;
 use crate::common::{Mortal, Side, fixed_address, identity, loopback, pair, queued};
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 use tom_quinn::{Config, DownReason, Event};
 
 /// So patient that only what the tests are about ends a link.
@@ -81,4 +82,36 @@ async fn a_kept_peer_is_dialled_at_once_when_the_network_is_another() {
         begin.elapsed(),
         Duration::from_secs(20),
     );
+}
+
+// One thread, so that the order of the tasks is known.
+#[tokio::test]
+async fn a_stateless_reset_at_the_moment_of_a_change_ends_only_its_link() {
+    let (mut a, mut b) = (Side::new(1, patient()), Side::new(2, patient()));
+    let proxy = Proxy::to(b.addr()).await;
+    a.transport.dial(b.identity, vec![proxy.addr]).unwrap();
+    let link = a.up().await.link;
+    queued(a.transport.send(link, &[0; 100]));
+    b.received().await;
+    // All is acknowledged then, so no timer of the connection comes between.
+    sleep(Duration::from_secs(1)).await;
+
+    let restarted = Side::new(2, patient());
+    let packets = proxy.path().recorded.clone();
+    let last = packets.into_iter().rfind(|packet| packet.len() > 100);
+    let asker = replay(&[last.unwrap()], restarted.addr()).await;
+    let mut reset = [0; 2_048];
+    let len = asker.recv(&mut reset).await.unwrap();
+    let addr = proxy.addr;
+    drop(proxy);
+
+    a.transport.network_changed();
+    sleep(Duration::from_millis(1)).await;
+    let peer = UdpSocket::bind(addr).unwrap();
+    peer.send_to(&reset[..len], a.addr()).unwrap();
+    // The runtime then finds the reset and the end of the wait for the rebind at once.
+    std::thread::sleep(Duration::from_millis(100));
+    assert_eq!(a.down().await.0, link);
+    a.dial(&restarted);
+    assert_eq!(a.up().await.peer, identity(2));
 }

@@ -52,6 +52,9 @@ impl Merged {
     ) -> Poll<io::Result<(u16, usize)>> {
         let first = self.extras_first.load(Ordering::Relaxed);
         self.sockets.reader.register(cx.waker());
+        if self.sockets.pauses.load(Ordering::Acquire) > 0 {
+            return Poll::Pending;
+        }
         for extras in [first, !first] {
             let read = if extras {
                 let open = self.sockets.extras_if_any();

@@ -19,7 +19,7 @@ mod udp;
 
 use std::io;
 use std::net::{SocketAddr, UdpSocket};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use futures_util::task::AtomicWaker;
@@ -40,6 +40,8 @@ pub(crate) struct Sockets {
     has_extras: AtomicBool,
     /// Wakes the endpoint, so that it also waits on a new socket.
     reader: AtomicWaker,
+    /// While any [`ReadPause`] lives, datagrams wait in the system's buffers.
+    pauses: AtomicUsize,
     diverted: bare::Diverted,
     translator: OnceLock<Box<dyn Translator>>,
 }
@@ -54,9 +56,15 @@ impl Sockets {
             extras: Mutex::new(Extras::new(local)),
             has_extras: AtomicBool::new(false),
             reader: AtomicWaker::new(),
+            pauses: AtomicUsize::new(0),
             diverted: bare::Diverted::default(),
             translator: OnceLock::new(),
         }))
+    }
+
+    pub(crate) fn pause_reading(&self) -> ReadPause<'_> {
+        self.pauses.fetch_add(1, Ordering::AcqRel);
+        ReadPause(self)
     }
 
     fn extras(&self) -> MutexGuard<'_, Extras<udp::Extra>> {
@@ -67,6 +75,16 @@ impl Sockets {
         self.has_extras
             .load(Ordering::Acquire)
             .then(|| self.extras())
+    }
+}
+
+/// Keeps the endpoint from reading, until it is dropped.
+pub(crate) struct ReadPause<'a>(&'a Sockets);
+
+impl Drop for ReadPause<'_> {
+    fn drop(&mut self) {
+        self.0.pauses.fetch_sub(1, Ordering::AcqRel);
+        self.0.reader.wake();
     }
 }
 
