@@ -53,6 +53,8 @@ kinds! {
     Proven = 0x83,
     /// How a message has ended, until that is seen.
     Outcome = 0x84,
+    /// The recalled messages that later ones skip ahead of.
+    Recalls = 0x85,
     /// The lines that only their other end has called metered.
     Metered = 0x8b,
     /// The pin of somebody who is no contact.
@@ -105,6 +107,7 @@ impl Kind {
             Self::Jumps
             | Self::Proven
             | Self::Outcome
+            | Self::Recalls
             | Self::Metered
             | Self::Transfer
             | Self::Invitation

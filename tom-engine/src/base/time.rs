@@ -177,13 +177,8 @@ impl<K: Keys> Base<K> {
         if !self.jumps.note(self.time(), self.offset_in_use()) {
             return;
         }
-        let key = Kind::Jumps.only_key();
-        let record = self.jumps.to_record();
-        if record.is_empty() {
-            self.outputs.unstore(key);
-        } else {
-            self.outputs.store(key, record);
-        }
+        let (key, record) = (Kind::Jumps.only_key(), self.jumps.to_record());
+        self.outputs.store_unless_empty(key, record);
     }
 
     pub(crate) fn restore_jumps(&mut self, record: &[u8]) -> Result<(), BadRecord> {

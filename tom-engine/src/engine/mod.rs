@@ -190,7 +190,7 @@ impl<K: Keys> Engine<K> {
             error: Span::from_secs(1),
         });
         messenger.records.follow_time(&mut messenger.base);
-        messenger.store_proven();
+        messenger.store_ended();
         if HAS_STREAMS {
             messenger.base.note_jump();
             rooms.services.limit_doubt(messenger);

@@ -93,6 +93,10 @@ impl<K: Keys> Engine<K> {
                 messenger.base.restore_proven(record);
                 Ok(())
             }
+            Kind::Recalls => {
+                messenger.outbox.recalls.restore(record);
+                Ok(())
+            }
             Kind::Port => rooms.ports.restore_port(record),
             // A crash has come between its writing and its removal.
             Kind::Barrier => {

@@ -115,6 +115,8 @@ impl<K: Keys> Messenger<K> {
             Core::Message { id, state } => {
                 if state == core_api::MessageState::Delivered {
                     self.news.note_proven(id);
+                    let recalls = &mut self.outbox.recalls;
+                    recalls.note_proven(&mut self.base.outputs, id.reference());
                 } else if state == core_api::MessageState::Expired {
                     self.outbox.on_ended_unproven(id.reference());
                 }

@@ -4,6 +4,7 @@
 use alloc::vec::Vec;
 
 use tom_core::api::{Outgoing, RecordKey, RecordKind};
+use tom_core::config::MAX_LIFE;
 use tom_core::entropy::Drbg;
 use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::{Handle, Keys, PublicKey};
@@ -16,7 +17,7 @@ use super::waits::{self, Way};
 use crate::api::{Event, reply};
 use crate::base::Base;
 use crate::links::Network;
-use crate::order::{Numbering, Skip};
+use crate::order::{Numbering, Recalls, Skip};
 use crate::rendezvous::Rendezvous;
 use crate::sorted::{SortedMap, SortedSet};
 use crate::spool::{Clock, MaybeSpool};
@@ -26,6 +27,7 @@ use crate::{Output, Port, StoreKey};
 #[derive(Debug)]
 pub(crate) struct Outbox {
     numbering: Numbering,
+    pub(crate) recalls: Recalls,
     /// How old the core's messages were when it got them.
     earlier_age: SortedMap<MessageId, Span>,
 }
@@ -34,23 +36,39 @@ impl Outbox {
     pub(super) fn new(rng: Drbg) -> Self {
         Self {
             numbering: Numbering::new(rng),
+            recalls: Recalls::default(),
             earlier_age: SortedMap::new(),
         }
     }
 
     /// The id that follows that of the last message under way, which lets the recipient put them in order. `None` if
-    /// the message begins a run. Spec ORD-1.
+    /// the message begins a run. Spec ORD-1, ORD-12.
     pub(super) fn next_id(
         &mut self,
         party: Handle,
         last: Option<MessageId>,
     ) -> Option<(MessageId, Option<Skip>)> {
-        let last = self.numbering.newest(party, last)?;
-        Some(self.numbering.following(party, last))
+        if let Some(last) = self.numbering.newest(party, last) {
+            return Some(self.numbering.following(party, last));
+        }
+        let recalled = self.recalls.find(party)?;
+        let (id, skip) = self.numbering.after_recall(party, recalled);
+        Some((id, Some(skip)))
     }
 
     pub(super) fn on_accepted(&mut self, party: Handle, id: MessageId) {
         self.numbering.note_accepted(party, id);
+    }
+
+    /// Later messages to this party skip ahead of this one, until one is proven. Spec ORD-12.
+    pub(super) fn stay_ahead_of<K: Keys>(
+        &mut self,
+        base: &mut Base<K>,
+        party: Handle,
+        id: Reference,
+    ) {
+        let until = base.time().plus(MAX_LIFE).as_secs();
+        self.recalls.note(&mut base.outputs, party, id, until);
     }
 
     pub(super) fn on_ended_unproven(&mut self, id: Reference) {

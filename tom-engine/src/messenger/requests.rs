@@ -7,6 +7,7 @@ use tom_core::wire::Reference;
 
 use super::Messenger;
 use super::anchors::{Reader, parse_state};
+use crate::Port;
 use crate::api::{Reply, RequestError, RequestId, reply, request};
 use crate::base::Ending;
 
@@ -18,7 +19,13 @@ impl<K: Keys> Messenger<K> {
         }
         let id = self.base.node.whole_id(reference);
         let id = id.ok_or(Refusal::Misuse(Misuse::UnknownId))?;
+        let node = &mut self.base.node;
+        let addressee = node.port_of(id).map(Port).zip(node.recipient_of(id));
         self.command(Command::Recall(id))?;
+        if let Some((port, to)) = addressee.filter(|(port, _)| !port.is_internal()) {
+            let party = port.party(to.handle());
+            self.outbox.stay_ahead_of(&mut self.base, party, reference);
+        }
         self.base.keep_end(id, why);
         self.deposits.note_recall(self.base.now);
         Ok(())
@@ -41,10 +48,12 @@ impl<K: Keys> Messenger<K> {
         })
     }
 
-    /// Until all records are back, the core lacks the proven messages of the last run.
-    pub(crate) fn store_proven(&mut self) {
+    /// Updates the records of proven and of recalled messages. They are incomplete until all records are back.
+    pub(crate) fn store_ended(&mut self) {
         if !self.records.is_restoring() {
             self.base.store_proven();
+            let time = self.base.confirmed_time().as_secs();
+            self.outbox.recalls.expire(&mut self.base.outputs, time);
         }
     }
 
@@ -56,7 +65,7 @@ impl<K: Keys> Messenger<K> {
     /// The reply says whether every message is proven or has a holder, and every recall is confirmed.
     pub(crate) fn deposit_on_request(&mut self, id: RequestId) -> Result<(), Refusal> {
         self.deposits.check_room()?;
-        self.store_proven();
+        self.store_ended();
         let undone = self.deposits.youngest_undone(&mut self.base, &self.spool);
         let is_safe = undone.is_none();
         if is_safe || !self.deposit_now() {

@@ -133,6 +133,9 @@ impl<K: Keys> Messenger<K> {
         if let Some(skip) = skip.flatten() {
             let notice = Command::ReportSkip(message.to, skip.to_notice(port));
             let _only_saves_a_wait = self.command(notice);
+            if self.outbox.recalls.find(party).is_some() {
+                self.outbox.stay_ahead_of(&mut self.base, party, skip.to);
+            }
         }
         if !self.network.carriers.is_unused() {
             let has_link = self.network.links().next().is_some();

@@ -4,6 +4,7 @@
 
 mod arrivals;
 mod numbering;
+mod recalls;
 mod sender;
 mod skip;
 #[cfg(test)]
@@ -14,6 +15,7 @@ use tom_core::wire::{Handle, MessageId, Reference};
 
 pub(crate) use arrivals::Arrivals;
 pub(crate) use numbering::Numbering;
+pub(crate) use recalls::Recalls;
 pub(crate) use sender::{Awaited, Ready};
 pub(crate) use skip::Skip;
 

@@ -38,28 +38,44 @@ impl Numbering {
         to: Handle,
         unsettled: MessageId,
     ) -> (MessageId, Option<Skip>) {
-        let last = self.last.iter().find(|(known, _)| *known == to);
-        let Number(number) = match last {
-            Some((_, last)) => last.plus(1),
-            // Later ones may have been proven and forgotten, or the store may be an old copy.
-            None => {
-                // Unlike `below`, this is reseeded first, so two copies of a machine skip differently. Spec ENT-5.
-                let random = u64::from_le_bytes(self.rng.array()) >> (u64::BITS - SKIP_BITS);
-                let skipped = SKIP_LEAST + random - random % SKIP_UNIT;
-                Number::of(unsettled.reference()).plus(skipped + 1)
-            }
-        };
+        if let Some(last) = self.last_to(to) {
+            return (self.id_of(last.plus(1)), None);
+        }
+        // Later ones may have been proven and forgotten, or the store may be an old copy.
+        let from = unsettled.reference();
+        let id = self.skip_from(Number::of(from));
+        let to = id.reference();
+        (id, Some(Skip { from, to }))
+    }
+
+    /// The id of a message that is written while nothing is under way, but a recalled one may still arrive. Spec ORD-12.
+    pub(crate) fn after_recall(&mut self, to: Handle, recalled: Reference) -> (MessageId, Skip) {
+        let recalled = Number::of(recalled);
+        let later = self.last_to(to).filter(|last| last.is_later_than(recalled));
+        let id = self.skip_from(later.unwrap_or(recalled));
+        let to = id.reference();
+        (id, Skip { from: to, to })
+    }
+
+    fn last_to(&self, to: Handle) -> Option<Number> {
+        let (_, last) = self.last.iter().find(|(known, _)| *known == to)?;
+        Some(*last)
+    }
+
+    fn skip_from(&mut self, number: Number) -> MessageId {
+        // Unlike `below`, this is reseeded first, so two copies of a machine skip differently. Spec ENT-5.
+        let random = u64::from_le_bytes(self.rng.array()) >> (u64::BITS - SKIP_BITS);
+        let skipped = SKIP_LEAST + random - random % SKIP_UNIT;
+        self.id_of(number.plus(skipped + 1))
+    }
+
+    fn id_of(&mut self, Number(number): Number) -> MessageId {
         let mut id = [0; 16];
         id[..8].copy_from_slice(&number.to_le_bytes());
         id[7] = FOLLOWS;
         // This half is never sent and tells no messages apart, so it is not worth a call for fresh entropy.
         id[8..].copy_from_slice(&self.rng.next_u64().to_le_bytes());
-        let id = MessageId(id);
-        let skip = Skip {
-            from: unsettled.reference(),
-            to: id.reference(),
-        };
-        (id, last.is_none().then_some(skip))
+        MessageId(id)
     }
 
     /// An id that follows none.

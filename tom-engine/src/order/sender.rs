@@ -4,6 +4,7 @@ use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use tom_core::api::Command;
+use tom_core::config::MAX_LIFE;
 use tom_core::identity::Handle;
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::Reference;
@@ -87,7 +88,7 @@ pub(super) struct Sender {
     pub(super) handle: Handle,
     /// The last number that was handed over in each of its latest runs, the newest first.
     tips: [Option<Number>; TIPS],
-    /// The newest message that was handed over after a gap, and its expiry.
+    /// The newest message that was handed over after a gap, and the latest expiry of those before it.
     skipped_to: Option<(Number, UnixTime)>,
     /// When the last one was handed over, or when its pause ends.
     pub(super) moved: Instant,
@@ -251,7 +252,13 @@ impl Sender {
         message.late |= !message.restored && self.is_late(number, message.ends);
         let mut is_past_gap = false;
         if !message.late {
-            is_past_gap = self.advance(number, message.ends, follows);
+            // A short life says nothing of when the earlier messages expire.
+            let ends = if message.is_written_known {
+                message.ends
+            } else {
+                message.arrived.plus(MAX_LIFE)
+            };
+            is_past_gap = self.advance(number, ends, follows);
             self.moved = self.moved.max(now);
         }
         out.push_back(Ready {
@@ -284,8 +291,10 @@ impl Sender {
     fn take_reached_skip(&mut self) -> Option<usize> {
         let (index, at) = self.skips.iter().enumerate().find_map(|(index, skip)| {
             // The sender may have forgotten later ones, because they were proven.
-            let mut tips = self.tips.iter().flatten();
-            tips.find(|tip| tip.since(Number::of(skip.from)) < NEAR)?;
+            let is_past = |tip: &Number| tip.since(Number::of(skip.from)) < NEAR;
+            if skip.from != skip.to && !self.tips.iter().flatten().any(is_past) {
+                return None;
+            }
             let is_it = |held: &Held| held.message.id.reference == skip.to;
             Some((index, self.held.iter().position(is_it)?))
         })?;

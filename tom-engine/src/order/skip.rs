@@ -7,7 +7,7 @@ use crate::Port;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Skip {
-    /// The newest message that was unsettled.
+    /// The newest message that was unsettled, or the same as `to` if none was.
     pub(crate) from: Reference,
     /// The message that was written then.
     pub(crate) to: Reference,

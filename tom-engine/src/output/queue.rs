@@ -142,6 +142,15 @@ impl Outputs {
         }
     }
 
+    /// Writes a list's record, or removes that of an empty list.
+    pub(crate) fn store_unless_empty(&mut self, key: StoreKey, bytes: Vec<u8>) {
+        if bytes.is_empty() {
+            self.unstore(key);
+        } else {
+            self.store(key, bytes);
+        }
+    }
+
     pub(crate) fn unstore(&mut self, key: StoreKey) {
         if self.is_stored(key) {
             self.push(Output::Forget(key));

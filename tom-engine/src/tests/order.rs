@@ -1,7 +1,9 @@
 //! One sender's messages arrive in the order of writing, or are marked as late. Spec: order.
 
 use super::*;
-use crate::api::request::Recall;
+use crate::api::Hex;
+use crate::api::request::{Recall, Submit};
+use crate::store_key::Kind;
 
 fn start(net: &mut Net, number: u8, durable: bool) {
     let spool = Some(net.spool);
@@ -253,6 +255,37 @@ fn nobody_waits_for_a_last_message_that_was_recalled() {
     net.offer((1, 3), 1..2, 8);
     let time = time_to_read(&mut net, 2, |net| start(net, 3, true));
     assert!(time < Span::from_secs(1), "{time:?}");
+}
+
+// Covers: ORD-6, ORD-11, ORD-12
+#[test]
+fn a_recalled_message_that_its_holder_delivers_after_a_later_one_is_late() {
+    for (has_restarted, life_s) in [(false, None), (true, None), (true, Some(60))] {
+        let mut net = restarts::row(3);
+        net.stop(3);
+        let recalled = net.send(2, 3, &numbered(1, 8));
+        net.run(20);
+        net.stop(1);
+        net.call(2, Recall::new(recalled.into())).unwrap();
+        net.run(1);
+        if has_restarted {
+            restarts::start(&mut net, 2);
+        }
+        restarts::start(&mut net, 3);
+        net.run(10);
+        let next = Submit::new(key(3).into(), Hex(numbered(2, 8)));
+        net.call(2, next.life_s(life_s)).unwrap();
+        net.run(1);
+        assert_eq!(net.host(3).received.len(), 1, "it waits for no gap");
+        let has_record = net.host(2).disk.contains_key(&Kind::Recalls.only_key());
+        assert!(!has_record, "the proof has ended the skipping");
+
+        net.stop(2);
+        restarts::start(&mut net, 1);
+        net.run_until(600, |net| net.hosts[&3].received.len() == 2);
+        let is_late = |event: &Event| matches!(event, Event::Late { id, .. } if id.reference() == recalled.reference());
+        assert_eq!(net.host(3).count_events(is_late), 1);
+    }
 }
 
 /// ORD-11.

@@ -97,6 +97,9 @@ fn unmarked(scene: &Scene<'_>, told: &Told, (later, since): Handed) -> Option<St
 }
 
 fn needless_lateness(scene: &Scene<'_>, told: &Told, (later, since): Handed) -> Option<String> {
+    if scene.doors.recalled.contains(&told.number) {
+        return None;
+    }
     let why = if told.safe.is_some_and(|safe| safe < since) {
         "its recipient had it by then"
     } else if was_way_clear(scene, told) {
@@ -144,9 +147,9 @@ fn is_order_known(scene: &Scene<'_>, told: &Told, overtaken: Time) -> bool {
     let Told {
         from, to, accepted, ..
     } = *told;
-    // The later ones do not name a message that their sender no longer has.
-    let is_given_up = told.state == MessageState::Expired
-        || scene.doors.recalled.contains(&told.number)
+    // The later ones do not name a message that their sender no longer has, unless it was recalled. Spec ORD-12.
+    let is_recalled = scene.doors.recalled.contains(&told.number);
+    let is_given_up = told.state == MessageState::Expired && !is_recalled
         || scene.has_lost_record_of(from, accepted)
         || scene.was_of(from, Kind::WithoutStore, accepted)
             && scene.state(from).started_at > accepted;

@@ -52,11 +52,7 @@ impl<K: Keys> Base<K> {
             record.push(proven.is_read.into());
             checkpoint.until = checkpoint.until.max(Some(proven.until));
         }
-        if record.is_empty() {
-            self.outputs.unstore(key);
-        } else {
-            self.outputs.store(key, record);
-        }
+        self.outputs.store_unless_empty(key, record);
     }
 
     pub(crate) fn restore_proven(&mut self, record: &[u8]) {

@@ -141,6 +141,9 @@ impl StoreKey {
     #[doc(hidden)]
     #[must_use]
     pub const fn is_outcome(self) -> bool {
-        matches!(Kind::of(self), Some(Kind::Outcome | Kind::Proven))
+        matches!(
+            Kind::of(self),
+            Some(Kind::Outcome | Kind::Proven | Kind::Recalls)
+        )
     }
 }
