@@ -40,6 +40,8 @@ pub(super) struct Batch {
     pub(super) changes: Changes,
     /// The writes to answer, in order.
     puts: Vec<(Key, u32)>,
+    /// Those among them that are answered without being written. The core's inbox bounds them.
+    waived: LargeSet<Key>,
     /// Whether something waits for one of them.
     has_awaited_put: bool,
     /// The messages that the program has confirmed.
@@ -88,6 +90,7 @@ impl Batch {
 
     /// Takes the answers for the changes that have left the batch. The barrier stands for all that came before it.
     pub(super) fn take_answers(&mut self) -> impl Iterator<Item = Answer> {
+        self.waived = LargeSet::new();
         let waiting = &self.changes;
         let is_durable = move |(key, _): &mut (Key, u32)| {
             waiting.is_empty() || StoreKey(*key) != StoreKey::BARRIER && !waiting.contains_key(key)
@@ -110,10 +113,23 @@ impl Batch {
         let mut later = LargeSet::new();
         self.puts.reverse();
         self.puts.retain(|(key, _)| {
-            let is_wanted = changes.get(key).is_some_and(Option::is_some);
+            let is_wanted =
+                changes.get(key).is_some_and(Option::is_some) || self.waived.contains(key);
             (is_wanted || StoreKey(*key) == StoreKey::BARRIER) && later.insert(*key)
         });
         self.puts.reverse();
+    }
+
+    /// Leaves out the core's records of confirmed messages. The engine removes one only when it is durable, so a full
+    /// inbox of them would never fit on a small disk. Their confirmations are in this batch. Spec DRV-51.
+    pub(super) fn waive_taken(&mut self) {
+        for id in &self.taken {
+            let [in_core, _] = Mail::Received.keys(id);
+            if self.changes.get(&in_core).is_some_and(Option::is_some) {
+                self.changes.remove(&in_core);
+                self.waived.insert(in_core);
+            }
+        }
     }
 
     /// Takes all changes but the node's new messages and held envelopes, which are not accepted yet. Earlier messages

@@ -162,6 +162,7 @@ impl Keeper {
         let (State::Open(files), waiting) = (&mut self.state, &mut self.waiting) else {
             return Ok(());
         };
+        waiting.waive_taken();
         if self.may_fit_in_part
             && let Some(mut part) = waiting.take_all_but_new_messages(|key| files.has(key))
         {

@@ -52,6 +52,28 @@ fn reading_makes_room_in_a_store_that_has_filled_its_disk() {
 }
 
 #[test]
+fn confirmed_messages_that_the_disk_has_no_room_for_are_answered_with_their_confirmations() {
+    let mut bench = Bench::new(false);
+    bench.machine.leave_free(400_000);
+    let in_core = |number| (key(RecordKind::Inbox.code(), number), LEN);
+    let messages: Vec<_> = (0..300).map(in_core).collect();
+    bench.serve(puts(&messages));
+    bench.wait(A_WHILE);
+    assert!(bench.fails && bench.durable.is_empty());
+    for (number, ([_, id @ ..], _)) in messages.iter().enumerate().skip(1) {
+        let mut confirmation = puts(&[(key(0, number), 12)]);
+        confirmation.taken.push(*id);
+        bench.serve(confirmation);
+        bench.wait(Span::from_millis(100));
+    }
+    bench.wait(A_WHILE);
+    assert!(!bench.fails && messages.iter().all(|(key, _)| bench.durable.contains(key)));
+    bench.kill();
+    let found = bench.start();
+    assert!(found.contains_key(&messages[0].0) && found.contains_key(&key(0, 1)));
+}
+
+#[test]
 fn on_a_wholly_full_disk_each_message_is_removed_for_good_also_across_kills() {
     for is_locked in [false, true] {
         let mut bench = Bench::new(is_locked);
