@@ -1,7 +1,5 @@
 //! `tom outbox --ended`: how the messages have ended whose outcome no program has seen.
 
-use std::collections::BTreeSet;
-
 use serde_json::json;
 use tom::api::reply::Ended;
 use tom::api::{Code, request};
@@ -28,12 +26,12 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     };
     let unseen = decisions::list(common, request::Outcomes::new()).await?;
     reader.read_all(unseen.iter().map(line)).await?;
-    // Only now are they seen. Spec DRV-52.
-    let shown: BTreeSet<_> = unseen.iter().map(|ended| ended.id.to_string()).collect();
-    let all = decisions::read(common, request::Outcomes::new().seen(true)).await?;
-    let mut ended_meanwhile = all.into_items();
-    ended_meanwhile.retain(|ended| !shown.contains(&ended.id.to_string()));
-    reader.read_all(ended_meanwhile.iter().map(line)).await?;
+    // Only now are they seen, and none that has ended meanwhile. Spec DRV-52.
+    if let Some(node) = &mut node {
+        for ended in &unseen {
+            node.call(request::Path::new(ended.id)).await?;
+        }
+    }
     Ok(DONE)
 }
 

@@ -22,6 +22,9 @@ use crate::shared::system::ending;
 use crate::shared::{Common, DONE, NOT_PROVEN, WrongInput};
 
 #[derive(Debug, Args)]
+#[command(
+    after_help = "Exit code 3: interrupted before all posts were read. They stay in the node."
+)]
 pub(crate) struct ReadArgs {
     #[command(flatten)]
     group: GroupArg,
@@ -173,7 +176,7 @@ pub(super) async fn read(common: &Common, args: ReadArgs) -> anyhow::Result<u8> 
     loop {
         tokio::select! {
             read = reader.read_all(posts.iter().map(line)) => read?,
-            () = &mut ended => return Ok(DONE),
+            () = &mut ended => return Ok(if args.follow { DONE } else { NOT_PROVEN }),
         }
         if !args.follow {
             cursor.confirm(&mut group).await?;
