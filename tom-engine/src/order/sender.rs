@@ -4,12 +4,11 @@ use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use tom_core::api::Command;
-use tom_core::config::MAX_LIFE;
 use tom_core::identity::Handle;
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::Reference;
 
-use super::{FOLLOWS, NEAR, Number, SKIP_LEAST, Skip};
+use super::{FOLLOWS, NEAR, Number, SAME_RUN, SKIP_LEAST, Skip};
 use crate::Message;
 
 /// How long a gap holds later messages back. Spec ORD-5.
@@ -23,6 +22,8 @@ const TIPS: usize = 4;
 const SKIPS: usize = 16;
 /// How far a sender gets with a few restarts.
 const FEW_SKIPS: u64 = 1 << 42;
+/// A sender rounds its clock to seconds, so a later message may expire this much earlier.
+const ROUNDING: Span = Span::from_secs(1);
 
 /// A message whose turn it is.
 #[derive(Debug)]
@@ -38,6 +39,16 @@ pub(crate) enum Awaited {
     No,
     InLaterGap,
     InFirstGap,
+}
+
+/// From the earliest time at which it may have been written.
+const fn life_of(message: &Message) -> Span {
+    Span::from_secs(
+        message
+            .ends
+            .as_secs()
+            .saturating_sub(message.written.as_secs()),
+    )
 }
 
 #[derive(Debug)]
@@ -72,9 +83,8 @@ impl Held {
 
     /// Whether it was here by the time that another was written.
     fn came_before(&self, other: &Message) -> bool {
-        let life = Span::from_secs(other.ends.as_secs().saturating_sub(other.written.as_secs()));
         // Both nodes round their times to seconds.
-        let was_here = self.since.plus(life) <= other.expiry.plus(Span::from_secs(1));
+        let was_here = self.since.plus(life_of(other)) <= other.expiry.plus(ROUNDING);
         self.message.written < other.written && (was_here || self.message.restored)
     }
 
@@ -83,13 +93,22 @@ impl Held {
     }
 }
 
+/// The newest message that was handed over past a gap.
+#[derive(Clone, Copy, Debug)]
+struct Skipped {
+    to: Number,
+    /// How far back its run goes, with a few skips to spare.
+    reach: u64,
+    /// The latest expiry of the messages before it.
+    ends: UnixTime,
+}
+
 #[derive(Debug)]
 pub(super) struct Sender {
     pub(super) handle: Handle,
     /// The last number that was handed over in each of its latest runs, the newest first.
     tips: [Option<Number>; TIPS],
-    /// The newest message that was handed over after a gap, and the latest expiry of those before it.
-    skipped_to: Option<(Number, UnixTime)>,
+    skipped: Option<Skipped>,
     /// When the last one was handed over, or when its pause ends.
     pub(super) moved: Instant,
     /// In the order of writing, as far as that is known.
@@ -104,7 +123,7 @@ impl Sender {
         Self {
             handle,
             tips: [None; TIPS],
-            skipped_to: None,
+            skipped: None,
             moved: now,
             held: VecDeque::new(),
             skips: Vec::new(),
@@ -141,13 +160,22 @@ impl Sender {
 
     /// Whether a later one has been handed over past a gap, also in another life of its sender.
     fn has_skipped(&self, number: Number) -> bool {
-        (self.skipped_to).is_some_and(|(to, _)| to.is_after(number, FEW_SKIPS))
+        (self.skipped).is_some_and(|skipped| skipped.to.is_after(number, FEW_SKIPS))
     }
 
     /// Spec ORD-6.
-    fn is_late(&self, number: Number, ends: UnixTime) -> bool {
-        self.has_passed(number)
-            || (self.skipped_to).is_some_and(|(to, then)| to.is_later_than(number) && ends <= then)
+    fn is_late(&self, message: &Message) -> bool {
+        let number = Number::of(message.id.reference);
+        let is_skipped = |Skipped { to, reach, ends }| {
+            if to.is_after(number, reach) {
+                return message.ends <= ends.plus(ROUNDING);
+            }
+            // One run in 64 begins that near by chance, so the time has to say clearly that this one came first.
+            let is_older = message.is_written_known && message.ends.plus(ROUNDING) < ends;
+            let continues = self.tips[0].is_some_and(|newest| number.is_soon_after(newest));
+            to.is_later_than(number) && is_older && !continues
+        };
+        self.has_passed(number) || self.skipped.is_some_and(is_skipped)
     }
 
     /// Makes a message the last of its run. Returns whether it is past a gap.
@@ -159,7 +187,13 @@ impl Sender {
         // A skip notice makes no difference: a message that its sender has given up may come after all. After a
         // restart older ones are handed over again, and must not shorten the range of those that are late.
         if is_past_gap && !self.has_skipped(number) {
-            self.skipped_to = Some((number, ends));
+            let last = (self.skipped).filter(|last| number.is_after(last.to, FEW_SKIPS));
+            let reach = last.map_or(FEW_SKIPS, |last| last.reach + number.since(last.to));
+            self.skipped = Some(Skipped {
+                to: number,
+                reach: reach.min(SAME_RUN),
+                ends,
+            });
         }
         is_past_gap
     }
@@ -212,7 +246,7 @@ impl Sender {
     ) -> bool {
         let number = Number::of(message.id.reference);
         let follows = has_orig && message.id.reference.0[7] == FOLLOWS;
-        message.late |= !message.restored && self.is_late(number, message.ends);
+        message.late |= !message.restored && self.is_late(&message);
         if message.late {
             self.hand_over(now, message, follows, out);
             return true;
@@ -249,14 +283,14 @@ impl Sender {
         let number = Number::of(message.id.reference);
         // A later one of its run may have been taken for another run, or have waited in front of one. One that is
         // restored has its mark from the store, and may be older than those that were confirmed.
-        message.late |= !message.restored && self.is_late(number, message.ends);
+        message.late |= !message.restored && self.is_late(&message);
         let mut is_past_gap = false;
         if !message.late {
             // A short life says nothing of when the earlier messages expire.
             let ends = if message.is_written_known {
                 message.ends
             } else {
-                message.arrived.plus(MAX_LIFE)
+                message.arrived.plus(life_of(&message))
             };
             is_past_gap = self.advance(number, ends, follows);
             self.moved = self.moved.max(now);

@@ -231,6 +231,28 @@ fn a_first_message_that_many_restarts_within_a_second_have_overtaken_is_late() {
     assert_eq!(Vec::from_iter(read), Vec::from_iter(expected));
 }
 
+// Covers: ORD-6
+#[test]
+fn a_later_run_that_lies_a_little_below_a_skip_by_chance_is_not_late() {
+    let skipped = run(MessageId([0x11; 16]), &[true])[1];
+    let mut first = MessageId([0x11; 16]);
+    first.0[6] -= 1;
+    let ids = run(first, &[false]);
+    // The ends of its two messages: in the same second, with a short life, and behind a confirmation that came late.
+    for (ends, is_written_known) in [([100, 99], true), ([9, 9], false), ([101, 9], true)] {
+        let mut arrivals = Arrivals::new(false);
+        let then = UnixTime::from_secs(100);
+        arrivals.restore(Instant::ZERO, message(2, skipped, 0).id, then);
+        for (number, ends) in ends.into_iter().enumerate() {
+            let mut next = message(2, ids[number], number);
+            (next.ends, next.is_written_known) = (UnixTime::from_secs(ends), is_written_known);
+            arrivals.arrive(Instant::ZERO, next, number > 0);
+        }
+        let marks: Vec<_> = take_all(&mut arrivals).map(|it| it.late).collect();
+        assert_eq!(marks, [false, false], "{ends:?}");
+    }
+}
+
 proptest! {
     /// Each arrives after its own delay, so in any order.
     #[test]

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from ..node import Node
 
 NEAR = 2**20  # ORD-6
+FEW_SKIPS = 2**42
 FAR = 2**50
 LANES = 2_048
 RUNS = 16
@@ -50,7 +51,7 @@ class Lane:
         """ORD-6."""
         if any(0 < ahead(last, number) < NEAR for last in self.lasts):
             return True
-        return any(0 < ahead(other, number) < FAR and its >= expiry for other, its in self.forced)
+        return any(0 < ahead(other, number) < FEW_SKIPS and its >= expiry - 1 for other, its in self.forced)
 
     def patient_until(self) -> int:
         oldest = next(iter(self.held.values()))
