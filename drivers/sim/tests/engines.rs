@@ -2,7 +2,9 @@
 
 use std::process::Command;
 
+use tom_core::api::Outgoing;
 use tom_core::wire::MessageId;
+use tom_engine::Port;
 use tom_engine::api::Hex;
 use tom_engine::api::request::{Accept, Call, CancelTransfer, Recall, SendFile, Serve, Transfers};
 use tom_sim::load::Loaded;
@@ -89,8 +91,11 @@ fn a_scenario_fails_without_what_it_tests() {
 fn a_first_message_that_waits_for_a_key_never_seems_to_follow_another() {
     let mut sim = Sim::new(1);
     let (ann, ben) = (sim.add_node().unwrap(), sim.add_node().unwrap());
-    for _ in 0..2_000 {
-        let id = sim.send(ann, ben, b"hello").unwrap();
+    let message = Outgoing::new(sim.address(ben).unwrap().0, b"hello");
+    for number in 0..2_000 {
+        // On one port, each would follow the recalled one. Spec ORD-12.
+        let port = Port::named(&format!("port-{number}")).unwrap();
+        let id = sim.send_on(ann, port, message).unwrap();
         assert_ne!(id.0[7], MessageId::FOLLOWS);
         sim.ask(ann, Recall::new(id.into())).unwrap();
     }

@@ -191,8 +191,9 @@ fn a_recall_is_called_complete_only_when_no_holder_is_left() {
         .into_iter()
         .flat_map(|it| kinds.map(|kind| (it, kind)))
     {
-        let mut net = town(members, kind(), Setup::durable());
         for restarts in [false, true] {
+            // A second message would come with a skip notice, which the holders keep. Spec ORD-12.
+            let mut net = town(members, kind(), Setup::durable());
             let id = net.send(ANN, BEN, b"regret");
             net.run(20);
             assert!(holders(&net).len() > 1);
