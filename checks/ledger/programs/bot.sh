@@ -5,5 +5,5 @@ exec >>output
 text=$(cat)
 # A bot that is killed while it writes leaves a part of the text, and does not confirm the message.
 case $text in
-  *!) printf 'handled %s %s\n' "$TOM_FROM" "$text" ;;
+  *!) printf 'handled %s %s %s\n' "$TOM_FROM" "${TOM_LATE:-0}" "$text" ;;
 esac

@@ -30,7 +30,7 @@ class Chat(Printing):
 
 
 class Bot(Reader):
-    """A message is handled when the bot's command has had it. That gets neither an id nor the mark `late`."""
+    """A message is handled when the bot's command has had it. That gets no id."""
 
     also = (Fault.PORT,)
     # It answers each sender 60 times a minute, and a disk takes more than twice that.
@@ -44,9 +44,9 @@ class Bot(Reader):
 
     def parse(self, line: str) -> Handled | None:
         """The bot's own lines are in the same file."""
-        match line.split(" ", 2):
-            case ["handled", sender, text]:
-                return Handled(Message(sender, text))
+        match line.split(" ", 3):
+            case ["handled", sender, late, text]:
+                return Handled(Message(sender, text), is_late=late == "1")
         return None
 
 

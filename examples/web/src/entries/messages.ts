@@ -79,7 +79,8 @@ function stateOf(entry: Entry): HTMLElement {
 
 export function messageBody(names: Names, entry: Entry): Child[] {
   const path = el("ol", { className: "path" }, ...(entry.mine ? wayOut : wayIn)(names, entry));
-  const summary = el("summary", {}, stamp(timeOfWriting(entry)), entry.mine && " · ", entry.mine && stateOf(entry));
+  const note = entry.mine ? stateOf(entry) : entry.late && "Late: a later message came first";
+  const summary = el("summary", {}, stamp(timeOfWriting(entry)), !!note && " · ", note);
   const protection = PROTECTIONS[entry.protection ?? entry.path?.protection ?? ""];
   return [...textBody(entry), el("details", {}, summary, path, protection && small(protection))];
 }

@@ -27,6 +27,8 @@ export interface Entry {
   time: number;
   /** When it was written, if that was elsewhere. */
   written?: number;
+  /** A later message of its sender has come before it. */
+  late?: boolean;
   /** Set while its state can change. An index takes no booleans. */
   unsettled?: 1;
   text?: string;

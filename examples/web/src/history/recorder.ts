@@ -125,11 +125,11 @@ export class Recorder {
   }
 
   async #receive(message: Message): Promise<void> {
-    const { from, data, written, neighbour, relays, protection } = message;
+    const { from, data, written, late, neighbour, relays, protection } = message;
     const id = nameOf(message.id);
     // `tom trace` sends empty ones.
     if (data.length === 0) return;
-    const way = { neighbour, relays, protection };
+    const way = { late, neighbour, relays, protection };
     try {
       await this.#add({ id, peer: from, mine: false, written: 1_000 * written, ...contentsOf(message), ...way });
     } catch (error) {
