@@ -115,6 +115,28 @@ test("the next day, posts are still there, and what has expired says so", async 
   for (const post of posts) assert.match(post, /\w+ \d+, 20\d\d, \d+:\d\d/);
 });
 
+/** Runs in a page. A real gap would take a loss of seconds, which only the ledger brings about. */
+async function markFirstEntryAsLate(): Promise<void> {
+  const result = <T>(request: IDBRequest<T>) =>
+    new Promise<T>((resolve) => request.addEventListener("success", () => resolve(request.result)));
+  const database = await result(indexedDB.open("history"));
+  const cursor = await result(database.transaction("entries", "readwrite").objectStore("entries").openCursor());
+  if (cursor) await result(cursor.update({ ...cursor.value, late: true }));
+}
+
+test("only a message that was overtaken says that it is late", async (t) => {
+  const home = await native(t);
+  const ann = await visit(await launch(t), `${await serve(t, PAGE)}#${home.invite}`, "Ann");
+  const ben = await bot(t, home.invite, "Ben");
+  for (const text of ["one", "two"]) await ben.send(await addressOf(ann), text);
+  await talkTo(ann, "Ben");
+  await chat(ann).getByText("two").waitFor();
+  await ann.evaluate(markFirstEntryAsLate);
+  await ann.reload();
+  await sees(ann, "Late: a later message came first");
+  assert.equal((await entries(ann)).filter((entry) => entry.includes("Late")).length, 1);
+});
+
 test("a draft stays with its conversation, also after a reload", async (t) => {
   const home = await native(t);
   const ann = await visit(await launch(t), `${await serve(t, PAGE)}#${home.invite}`, "Ann");
