@@ -193,14 +193,19 @@ class Run:
             self.reader.start()
 
     def _settle(self) -> None:
-        self._wait("the outcomes", lambda: all(it.is_settled for it in self.senders.values()))
-        self._wait("the reader", lambda: self._has_all(self.history.written))
+        self._wait_for_all("the reader")
         if not self.reader.takes >= self.senders.keys():
             # What is not for this reader has to be in the node still.
             self.reader.stop(is_sudden=False)
             self.reader = Listen(replace(self.setting, faults={Fault.WINDOW}))
             self.reader.start()
-            self._wait("what the reader has left", lambda: self._has_all(self.history.written))
+            self._wait_for_all("what the reader has left")
+
+    def _wait_for_all(self, what: str) -> None:
+        """Only for the reader's own senders: a small disk takes no more of a stranger until some are read."""
+        senders = [it for name, it in self.senders.items() if name in self.reader.takes]
+        self._wait("the outcomes", lambda: all(it.is_settled for it in senders))
+        self._wait(what, lambda: self._has_all(self.history.written))
 
     def _weekend(self, texts: list[str]) -> None:
         """This comes last, since no clock goes back. The sender is alone, or its neighbours would correct its time."""
