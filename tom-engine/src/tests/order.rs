@@ -288,6 +288,25 @@ fn a_recalled_message_that_its_holder_delivers_after_a_later_one_is_late() {
     }
 }
 
+// Covers: ORD-12
+#[test]
+fn the_record_of_a_recall_ends_after_a_day() {
+    let mut net = line(true);
+    net.stop(3);
+    let recalled = net.send(1, 3, b"never mind");
+    net.call(1, Recall::new(recalled.into())).unwrap();
+    net.stop(2);
+    for (hours, has_record) in [(23, true), (2, false)] {
+        net.run(hours * 3_600);
+        // Drivers do this regularly, and this network only at a start. Spec DRV-26.
+        let (now, unix_ms) = (net.now, 1_800_000_000_000 + net.now.as_millis());
+        net.host(1).engine.clock(now, unix_ms);
+        net.run(1);
+        let key = Kind::Recalls.only_key();
+        assert_eq!(net.host(1).disk.contains_key(&key), has_record);
+    }
+}
+
 /// ORD-11.
 // Covers: ORD-9, ORD-10, ORD-11
 #[test]
