@@ -358,10 +358,8 @@ impl Rendezvous {
             return;
         }
         let key = Kind::Tickets.only_key();
-        match self.tickets.take_changed() {
-            Some(record) if record.is_empty() => outputs.unstore(key),
-            Some(record) => outputs.store(key, record),
-            None => {}
+        if let Some(record) = self.tickets.take_changed() {
+            outputs.store_unless_empty(key, record);
         }
     }
 
